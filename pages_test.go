@@ -23,7 +23,8 @@ import (
 
 var pagedJob = job.Spec{Name: "paged job", Timeout: 5 * time.Minute}
 
-// paged returns a program whose pages each take the given time and write nothing.
+// paged returns a job that calls Pages. Each page sleeps for the given duration, writes
+// nothing and returns next(cursor).
 func paged[C any](takes time.Duration, next func(C) C) singletontest.Program {
 	return func(*singletontest.Process) singleton.Work {
 		return func(ctx context.Context, run *solotick.Run) error {
@@ -87,8 +88,9 @@ func TestPagesAcceptsCursorWithEquivalentEncoding(t *testing.T) {
 	}
 }
 
-// resumes checks that the second run gets the cursor of the first, and that the last cursor ends
-// the tick.
+// resumes runs a paged job twice. It checks that the second run receives want, the cursor that
+// the first run saved, and that returning the last argument as the next cursor completes the
+// tick.
 func resumes[C any](t *testing.T, want, last C) {
 	t.Helper()
 	singletontest.Test(t, func(w *singletontest.World) {
@@ -184,7 +186,8 @@ func TestPagesNamesPartitionToReset(t *testing.T) {
 	})
 }
 
-// A cursor from before the job had partitions is stored on the job's item.
+// If a job stored an invalid cursor before it had partitions, the cursor is on the job's own
+// lock item. The suggested reset command must therefore name the job, not a partition.
 func TestPagesNamesJobToResetInheritedCursor(t *testing.T) {
 	onePage := paged(0, func(int) int { return 0 })
 	singletontest.Test(t, func(w *singletontest.World) {

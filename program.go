@@ -31,7 +31,7 @@ type program struct {
 	dynamoDB  func() *dynamodb.Client
 	variables []wiring.Variable
 	described []describe.Variable
-	final     singleton.Work // nil: no final handler
+	final     singleton.Work // nil if the job has no final handler
 	started   time.Time      // when the process began to initialize
 }
 
@@ -55,7 +55,7 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 	changed, err := spec, error(nil)
 	if numbers := os.Getenv(describe.Spec); numbers != "" {
 		if changed, err = describe.ReadSpec(spec, numbers); err != nil {
-			err = fmt.Errorf("%w; fix it, or remove it to use the job's own settings", err)
+			err = fmt.Errorf("%w; correct the variable, or unset it to use the settings compiled into the job", err)
 		}
 	}
 	err = errors.Join(err, changed.Validate())
@@ -95,8 +95,9 @@ func fail(stderr io.Writer, spec job.Spec, err error) int {
 	return 1
 }
 
-// describe writes the job's description for the CLI, or prints usage help if a user ran the
-// binary. It returns the exit code.
+// describe runs if the binary is started outside Lambda. If the CLI started it, describe
+// writes the job's settings to the requested file. Otherwise it prints usage help. It returns
+// the exit code.
 func (p *program) describe(spec job.Spec, stderr io.Writer) int {
 	if file := os.Getenv(describe.File); file != "" {
 		text, err := json.Marshal(describe.Program{Version: describe.Version, Job: spec, Variables: p.described})

@@ -26,7 +26,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// whichMain names the variable that makes the test binary run an entry of mains.
+// whichMain names the environment variable that makes the test binary run a function from the
+// mains map instead of the tests.
 const whichMain = "START_TEST_MAIN"
 
 // mains holds the main functions under test. Each one ends by calling Start.
@@ -80,7 +81,7 @@ func TestMain(m *testing.M) {
 
 var stockCount = job.Spec{Name: "stock-count", Schedule: "cron(0 2 * * ? *)", TimeZone: "Europe/Berlin"}
 
-// counter counts its runs in a table.
+// counter is a test job that counts its runs in a table.
 type counter struct {
 	db    *dynamodb.Client
 	stock string
@@ -109,7 +110,8 @@ func runMain(t *testing.T, program string, env ...string) (code int, output stri
 	return command.ProcessState.ExitCode(), string(out)
 }
 
-// function is a test binary that runs on the Lambda and DynamoDB emulators.
+// function is a job under test. It runs the test binary against the Lambda and DynamoDB
+// emulators.
 type function struct {
 	*testing.T
 	db      *locktest.DB
@@ -120,7 +122,7 @@ type function struct {
 	peers map[string]bool // the connections to DynamoDB
 }
 
-// deploy registers an entry of mains with the Lambda emulator.
+// deploy registers the named function from the mains map with the Lambda emulator.
 func deploy(t *testing.T, program string, env map[string]string) *function {
 	t.Helper()
 	self, err := os.Executable()
@@ -175,7 +177,8 @@ func wantContains(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// The job needs a timeout of 43 seconds. Only the first invocation can have lost time to the init.
+// The job needs a timeout of 43 seconds. Start tolerates less time only in a process's first
+// invocation, because initialization may have used the rest.
 func TestStartAllowsForSlowInit(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()

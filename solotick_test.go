@@ -40,7 +40,8 @@ func TestStartRunsJob(t *testing.T) {
 	}
 }
 
-// Metrics depend on the run's log line, so logger settings must not change it.
+// CloudWatch metric filters match the "run ended" log line, so logger settings must not change
+// that line.
 func TestRunLineIgnoresLoggerSettings(t *testing.T) {
 	for _, env := range []map[string]string{
 		{"AWS_LAMBDA_LOG_FORMAT": "Text"},
@@ -77,8 +78,8 @@ func TestStartReportsAllErrors(t *testing.T) {
 	}
 	wantContains(t, strings.Join(output, "\n"), `"stock-count"`,
 		`Schedule is "daily"`, "handler is nil", "SOLOTICK_LOCK_TABLE is not set",
-		`SUPPLIER_URL is "supplier.example"`, "of the supplier's prices",
-		`SOLOTICK_SPEC is "{\"Leas\": 1}"`, `unknown field "Leas"`)
+		`invalid SUPPLIER_URL "supplier.example"`, "of the supplier's prices",
+		`invalid SOLOTICK_SPEC "{\"Leas\": 1}"`, `unknown field "Leas"`)
 }
 
 func TestSpecVariableOverridesSettings(t *testing.T) {
@@ -87,7 +88,7 @@ func TestSpecVariableOverridesSettings(t *testing.T) {
 		t.Errorf("50s lease with a 1m timeout: %+v", res)
 	}
 	for text, want := range map[string]string{
-		`{"lease": "5 s"}`: "must be a duration", `{"lease": "1ns"}`: "Lease is 1ns", `{}x`: "or remove it",
+		`{"lease": "5 s"}`: "must be a duration", `{"lease": "1ns"}`: "Lease is 1ns", `{}x`: "or unset it",
 	} {
 		code, output := runMain(t, "with a table", "SOLOTICK_SPEC="+text)
 		if code != 1 {
@@ -146,8 +147,8 @@ func TestStartWritesDescription(t *testing.T) {
 	wantContains(t, output, `Schedule is "daily"`)
 }
 
-// The CLI runs the binary without credentials to read its settings. A request before Start
-// must fail immediately.
+// The CLI runs a job's binary without credentials to read its settings. If main sends a
+// DynamoDB request before it calls Start, the request must fail immediately.
 func TestRequestBeforeStartReportsMissingVariables(t *testing.T) {
 	begin := time.Now()
 	code, output := runMain(t, "connects too early")

@@ -45,8 +45,9 @@ func Decode(input []byte, now time.Time) (Tick, error) {
 	return decodeManual(f, now)
 }
 
-// checkSubstituted rejects keywords that EventBridge Scheduler did not substitute. A common cause
-// is a JSON encoder that escapes "<".
+// checkSubstituted rejects input that still contains a placeholder such as
+// <aws.scheduler.scheduled-time>. EventBridge Scheduler does not replace a placeholder if, for
+// example, a JSON encoder has escaped its "<".
 func checkSubstituted(text []byte) error {
 	first := len(text)
 	for _, open := range []string{"<", `\u003c`, `\u003C`} {
@@ -83,7 +84,7 @@ func object(input []byte) (fields, error) {
 	default:
 		bad.Got = "the input is " + describeValue(text)
 		if numeric(text[0]) {
-			bad.Fix = "a number could be seconds or milliseconds: send " + `{"tick": "2026-12-01T02:00:00Z"}`
+			bad.Fix = `send {"tick": "2026-12-01T02:00:00Z"}, because a number could be seconds or milliseconds`
 		}
 	}
 	return nil, bad
@@ -143,12 +144,12 @@ func decodeRule(f fields, now time.Time) (Tick, error) {
 	kind, _ := stringValue(f["detail-type"])
 	if source != "aws.events" || kind != "Scheduled Event" {
 		bad := &InputError{
-			Got:  "an EventBridge event with source " + describeField(f, "source") + " and detail-type " + describeField(f, "detail-type"),
+			Got:  "an EventBridge event whose source is " + describeField(f, "source") + " and whose detail-type is " + describeField(f, "detail-type"),
 			Want: `source "aws.events" and detail-type "Scheduled Event", which a rule with a schedule expression sends`,
 			Fix:  "remove this function from the rule's targets: only scheduled events have a due time",
 		}
 		if source == "aws.scheduler" {
-			bad.Fix = "the schedule has no input: " + fixSchedule
+			bad.Fix = fixSchedule + " (the schedule has no input now)"
 		}
 		return Tick{}, bad
 	}
@@ -213,7 +214,7 @@ func decodeTime(f fields, name string, now time.Time) (time.Time, error) {
 	s, ok := stringValue(f[name])
 	if !ok {
 		if raw := f[name]; len(raw) > 0 && numeric(raw[0]) {
-			bad.Fix = "a number could be seconds or milliseconds: " + fixTime
+			bad.Fix = fixTime + ", because a number could be seconds or milliseconds"
 		}
 		return time.Time{}, bad
 	}

@@ -71,7 +71,8 @@ func TestDecodeTrimsWhitespace(t *testing.T) {
 	}
 }
 
-// A rule's detail is not validated, even if it has a keyword or a duplicate field.
+// Decode must ignore the detail of a rule's event, even if it contains an <aws.scheduler.*>
+// placeholder or a duplicate field.
 func TestDecodeIgnoresRuleDetail(t *testing.T) {
 	for _, detail := range []string{`{"note":"<aws.scheduler.scheduled-time>"}`, `{"note":"\u003caws.scheduler.x>"}`, `{"a":1,"a":2}`} {
 		got, err := events.Decode([]byte(`{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z","detail":`+detail+`}`), now)

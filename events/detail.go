@@ -22,7 +22,7 @@ const (
 // UTF-8 with U+FFFD. It returns an error if d is nil or has no job or time.
 func EncodeDetail(d Detail) ([]byte, error) {
 	if d == nil {
-		return nil, fmt.Errorf("events: detail must not be nil: expected one of %s", strings.Join([]string{TypeRunStarted, TypeRunEnded, TypeLockTakenOver, TypeControlChanged, TypeGap}, ", "))
+		return nil, fmt.Errorf("events: detail must not be nil: pass an event of one of these types: %s", strings.Join([]string{TypeRunStarted, TypeRunEnded, TypeLockTakenOver, TypeControlChanged, TypeGap}, ", "))
 	}
 	switch h := d.About(); {
 	case h.Job == "":

@@ -69,17 +69,17 @@ type RunEnded struct {
 	Since       time.Time        `json:"since,omitzero"`
 	RunsTick    time.Time        `json:"runs_tick,omitzero"`
 	Queued      bool             `json:"queued,omitempty"`
-	Marked      bool             `json:"marked"`                // the lock item is known to record the tick as completed
+	Marked      bool             `json:"marked"`                // DynamoDB confirmed that the tick is recorded as completed
 	Committed   bool             `json:"committed,omitempty"`   // Commit completed the tick; any Error occurred later
 	HeldBy      string           `json:"held_by,omitempty"`     // the holder's label, if another process held the lock
-	HeldSince   time.Time        `json:"held_since,omitzero"`   // when that holder started, by its own clock
+	HeldSince   time.Time        `json:"held_since,omitzero"`   // when the HeldBy process started its run, by its own clock
 	DoneTick    time.Time        `json:"done_tick,omitzero"`    // the latest completed tick
 	PausedBy    string           `json:"paused_by,omitempty"`   // who paused the job, if a pause blocked the run
 	PausedWhy   string           `json:"paused_why,omitempty"`  // the reason for the pause
 	PausedAt    time.Time        `json:"paused_at,omitzero"`    // when the pause started
 	PausedUntil time.Time        `json:"paused_until,omitzero"` // when the pause expires; zero if indefinite
 	StoppedBy   string           `json:"stopped_by,omitempty"`  // the operator who asked the run to stop
-	StoppedFor  time.Time        `json:"stopped_for,omitzero"`  // the newer tick that requested the stop
+	StoppedFor  time.Time        `json:"stopped_for,omitzero"`  // the newer tick whose run asked this run to stop
 	Takeover    *Takeover        `json:"takeover,omitempty"`    // the previous holder, after a takeover
 	WaitedMS    int64            `json:"waited_ms"`             // time spent waiting for the lock
 	WorkedMS    int64            `json:"worked_ms"`             // time spent in the handler
@@ -100,7 +100,7 @@ type RunEnded struct {
 type Takeover struct {
 	Holder        string    `json:"holder,omitempty"`
 	Token         int64     `json:"token"`
-	UnknownClient bool      `json:"unknown_client,omitempty"` // the holder was not a job, so there is no run record
+	UnknownClient bool      `json:"unknown_client,omitempty"` // the former holder was not a solotick job
 	Tick          time.Time `json:"tick,omitzero"`
 	Started       time.Time `json:"started,omitzero"`
 	RequestID     string    `json:"request_id,omitempty"`
@@ -113,7 +113,7 @@ type LockTakenOver struct {
 	Header
 	FormerHolder    string    `json:"former_holder,omitempty"`
 	FormerToken     int64     `json:"former_token"`
-	UnknownClient   bool      `json:"unknown_client,omitempty"` // the holder was not a job, so there is no run record
+	UnknownClient   bool      `json:"unknown_client,omitempty"` // the former holder was not a solotick job
 	FormerTick      time.Time `json:"former_tick,omitzero"`
 	FormerStarted   time.Time `json:"former_started,omitzero"`
 	FormerRequestID string    `json:"former_request_id,omitempty"`
@@ -125,7 +125,7 @@ type LockTakenOver struct {
 // Control identifies an operator's action on a job.
 type Control string
 
-// The controls of a job.
+// The actions that an operator can perform on a job.
 const (
 	ControlPause   Control = "pause"
 	ControlResume  Control = "resume"
@@ -133,7 +133,7 @@ const (
 	ControlRelease Control = "release"
 	ControlRun     Control = "run"
 
-	// These controls edit a job's progress. The event's Tick is the affected tick.
+	// These actions edit a job's stored progress. The event's Tick is the affected tick.
 	ControlSetCursor   Control = "set_cursor"
 	ControlClearCursor Control = "clear_cursor"
 	ControlSkip        Control = "skip"

@@ -337,7 +337,8 @@ func FuzzDecodeOutbound(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%+v became %s: %v", got.Detail, encoded, err)
 		}
-		// The first encoding may truncate. A second encoding must change nothing.
+		// The first encoding may truncate long strings. Encoding the decoded result again must not
+		// change it further.
 		again, err := events.EncodeDetail(back)
 		if err != nil || !bytes.Equal(encoded, again) {
 			t.Fatalf("%s became %s (%v)", encoded, again, err)

@@ -20,8 +20,9 @@ const (
 )
 
 // MaxAhead is how far in the future [Decode] and [Tick.Check] accept a tick, to allow for
-// clock skew. A run also checks DynamoDB's clock and never starts a tick early. Completing a
-// future tick would make all earlier ticks appear completed.
+// clock skew. The limit exists because completing a future tick would make all earlier ticks
+// appear completed. Even within the limit, a run does not start before the tick is due by
+// DynamoDB's clock.
 const MaxAhead = 5 * time.Minute
 
 // ScheduleInput is the target input for an EventBridge Scheduler schedule. Scheduler
@@ -52,8 +53,8 @@ type Tick struct {
 	// Since sets the start of the interval when a completed tick is forced. If it is zero, the
 	// start is derived from the job's settings.
 	Since time.Time
-	// Partitioned is true if a continuation applies to only one partition. Partition is then the
-	// index of that partition, starting at 0.
+	// Partitioned is true if the event resumes only one partition of an unfinished tick.
+	// Partition is then the index of that partition, starting at 0.
 	Partitioned bool
 	Partition   int
 }
@@ -78,14 +79,14 @@ func (t Tick) Check(now time.Time) error {
 		}
 	case KindManual, "":
 		if t.Time.IsZero() && t.Force {
-			return &InputError{Got: "force without a tick", Want: "the tick to run again", Fix: `add a tick, as in {"tick": "2026-12-01T02:00:00Z", "force": true}; without force, {} runs the job without a tick`}
+			return &InputError{Got: `"force" is set without a tick`, Want: "the tick to run again", Fix: `add a tick, as in {"tick": "2026-12-01T02:00:00Z", "force": true}; without force, {} runs the job without a tick`}
 		}
 	default:
 		return &InputError{Got: fmt.Sprintf("a tick of kind %s", quote(string(t.Source))), Want: fmt.Sprintf("%q, %q or %q", KindSchedule, KindRule, KindManual), Fix: "set Source"}
 	}
 	if !t.Since.IsZero() {
 		if !t.Force {
-			return &InputError{Got: `"since" without "force"`, Want: `"since" only in a forced run, because other runs start at the last completed tick`, Fix: `omit "since", or add "force": true`}
+			return &InputError{Got: `"since" is set without "force"`, Want: `"since" only in a forced run, because other runs start at the last completed tick`, Fix: `omit "since", or add "force": true`}
 		}
 		if !t.Since.Before(t.Time) {
 			return &InputError{
@@ -156,7 +157,7 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 		return nil, err
 	}
 	line := bytes.TrimSuffix(out.Bytes(), []byte("\n"))
-	// Decode also checks for a required ID or attempt number.
+	// Decode the result to detect a missing ID or attempt number, which Check does not validate.
 	if _, err := Decode(line, now); err != nil {
 		return nil, err
 	}

@@ -96,7 +96,7 @@ func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 // Limits for one PutEvents request.
 const (
 	maxEntries = 10
-	maxBytes   = 256 << 10 // exclusive limit for all entries together
+	maxBytes   = 256 << 10 // the total size of all entries must be less than this
 )
 
 func (b *Bus) encode(details []events.Detail) ([]types.PutEventsRequestEntry, error) {
@@ -179,7 +179,7 @@ func (b *Bus) put(ctx context.Context, entries []types.PutEventsRequestEntry) []
 	if err != nil {
 		return slices.Repeat([]error{err}, len(entries))
 	}
-	failures := slices.Repeat([]error{errNoID}, len(entries)) // covers entries without a result
+	failures := slices.Repeat([]error{errNoID}, len(entries)) // an entry that is missing from the response keeps errNoID
 	for i, r := range out.Entries[:min(len(out.Entries), len(entries))] {
 		if code := aws.ToString(r.ErrorCode); code != "" {
 			failures[i] = &smithy.GenericAPIError{Code: code, Message: aws.ToString(r.ErrorMessage)}
@@ -222,5 +222,6 @@ func (e *PublishError) Error() string {
 // Unwrap returns the cause.
 func (e *PublishError) Unwrap() error { return e.Err }
 
-// Unpublished returns Missing. Package singleton calls it through an interface.
+// Unpublished returns the number of events that were not accepted. Package singleton calls it
+// through an interface.
 func (e *PublishError) Unpublished() int { return e.Missing }

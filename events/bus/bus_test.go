@@ -168,7 +168,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 		name    string
 		fails   func(int, string) string
 		err     func(int) error
-		missing int // 0: Publish succeeds
+		missing int // number of unpublished events; zero if Publish succeeds
 		calls   int
 		want    string
 	}{
@@ -245,7 +245,7 @@ func TestPublishTakesABoundedTime(t *testing.T) {
 	})
 }
 
-// hung never responds.
+// hung is an EventBridge client that never responds.
 type hung struct{}
 
 func (hung) PutEvents(ctx context.Context, _ *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {

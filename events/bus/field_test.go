@@ -11,8 +11,9 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// This covers common publisher bugs: more than ten events, sizes counted in characters, and
-// details that are not JSON objects.
+// The events provoke three common PutEvents mistakes: sending more than ten entries at once,
+// counting sizes in characters instead of bytes, and sending a detail that is not a JSON
+// object.
 func TestPublishElevenEventsWithUnusualText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{}

@@ -33,8 +33,9 @@ import (
 // Retention is how long an item is kept.
 const Retention = 90 * 24 * time.Hour
 
-// FrequentRetention is how long shared monitoring keeps the runs of a job that averages more than
-// one tick in ten minutes. Operator actions and gaps are still kept for [Retention].
+// FrequentRetention is how long the observer of `solotick install` keeps the runs of a job
+// that averages more than one tick in ten minutes. Operator actions and gaps are still kept
+// for [Retention].
 const FrequentRetention = 14 * 24 * time.Hour
 
 // Item attributes, in addition to the keys and TTL.
@@ -70,7 +71,7 @@ func New(client *dynamodb.Client, c Config) (*Store, error) {
 		return nil, errors.New("history: invalid configuration: client, Table and PartitionKey are required")
 	}
 	if c.SortKey == "" {
-		return nil, fmt.Errorf("history: invalid configuration for table %q: SortKey is required, so the table must have a sort key", c.Table)
+		return nil, fmt.Errorf("history: invalid configuration for table %q: SortKey is required, because history can be stored only in a table with a sort key", c.Table)
 	}
 	return &Store{client: client, table: c.Table, partition: c.PartitionKey, sort: c.SortKey, expiry: c.TTLAttribute, retention: cmp.Or(c.Retention, Retention)}, nil
 }
@@ -150,7 +151,7 @@ func sortKey(e events.Envelope) string {
 // Entry is one item of the history.
 type Entry struct {
 	EventID string
-	Detail  events.Detail // RunStarted for a run that has not ended, or whose end was lost
+	Detail  events.Detail // RunStarted if the run is in progress or its RunEnded event was lost
 }
 
 // decode parses an item. An unknown event type is an error.

@@ -92,7 +92,7 @@ func TestAnyOrderGivesTheSameHistory(t *testing.T) {
 	all := []events.Envelope{
 		started("1", "r1", noon), ended("2", "r1", noon, "completed"),
 		started("3", "r2", noon), ended("4", "r2", noon, "lost"), // a retry of the same tick
-		started("5", "r3", noon.Add(time.Hour)), // its end was lost
+		started("5", "r3", noon.Add(time.Hour)), // this run's RunEnded event never arrives
 		ended("6", "r4", noon.Add(2*time.Hour), "skipped"),
 		started("7", "m", time.Time{}), ended("8", "m", time.Time{}, "completed"), // without a tick
 		control("9", noon.Add(30*time.Minute)),
@@ -102,7 +102,7 @@ func TestAnyOrderGivesTheSameHistory(t *testing.T) {
 	want := []string{"r4 skipped", "r3 started", "run b", "run a failed", "pause", "r2 lost", "r1 completed", "m completed"}
 	rapid.Check(t, func(r *rapid.T) {
 		_, s := store(t)
-		order := rapid.Permutation(slices.Concat(all, all)).Draw(r, "order") // each twice
+		order := rapid.Permutation(slices.Concat(all, all)).Draw(r, "order") // deliver each event twice
 		stored := 0
 		for _, e := range order {
 			ok, err := s.Put(t.Context(), e)

@@ -25,8 +25,8 @@ const (
 	attrPaused   = "rests"   // BOOL
 )
 
-// Watched is the observer's monitoring state for a job. It determines which ticks to expect
-// and never expires.
+// Watched is the state from which the observer, the function that monitors jobs, decides which
+// of a job's ticks to expect. Unlike history entries, its item has no TTL.
 type Watched struct {
 	Rhythm  string    // identifies the job's schedule
 	Changed time.Time // when this schedule was first seen
@@ -94,7 +94,8 @@ func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error)
 		TableName: aws.String(s.table), Item: s.watched(job, now),
 		ConditionExpression:      aws.String("attribute_not_exists(#pk)"),
 		ExpressionAttributeNames: map[string]string{"#pk": s.partition},
-		// A failed condition returns the item, so no read permission is needed.
+		// If the condition fails, DynamoDB returns the existing item, so the caller does not need
+		// GetItem permission.
 		ReturnValuesOnConditionCheckFailure: types.ReturnValuesOnConditionCheckFailureAllOld,
 	})
 	if err == nil {
@@ -119,7 +120,7 @@ func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (new
 	if strings.Contains(job, "#rule/") { // each rule of an adopted function has a separate lock
 		source = events.KindRule
 	}
-	for _, limit := range []int{3, 100} { // the first query fits in 4 KB and is usually enough
+	for _, limit := range []int{3, 100} { // three entries fit in one 4 KB read unit and are usually enough
 		entries, err := s.List(ctx, job, Query{From: after, Limit: limit})
 		if err != nil {
 			return time.Time{}, err
@@ -127,8 +128,8 @@ func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (new
 		if newest = newestTick(entries, source); !newest.IsZero() || len(entries) < limit {
 			break
 		}
-		// A tick can have thousands of continuations. The scheduled delivery comes before them, so
-		// read that tick's oldest entries.
+		// A long tick can have thousands of continuation runs, which push its scheduled run out of
+		// the newest entries. The scheduled run came first, so read that tick's oldest entries.
 		if tick := newestTick(entries, events.KindContinuation); !tick.IsZero() {
 			first, err := s.List(ctx, job, Query{From: tick, Limit: 10, OldestFirst: true})
 			if newest = newestTick(first, source); err != nil || !newest.IsZero() {

@@ -22,7 +22,8 @@ type services struct {
 	fakeTarget *fakeTarget
 }
 
-// versionAt returns the source's document at a given time. It is an increasing number.
+// versionAt returns the document that the source serves at a given time. The document is a
+// number that increases with time.
 func versionAt(at time.Time) string { return strconv.FormatInt(at.Unix(), 10) }
 
 // TestCrashPoints injects a fault at every request, including those to the source and target.

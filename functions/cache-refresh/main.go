@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// Environment variables, which also appear in request errors.
+// These environment variables hold the two URLs. Request errors name the variable to check.
 const (
 	sourceVariable = "SOLOTICK_CACHE_SOURCE"
 	targetVariable = "SOLOTICK_CACHE_TARGET"

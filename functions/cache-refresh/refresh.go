@@ -24,14 +24,14 @@ type target interface {
 	put(ctx context.Context, d document, token int64) error
 }
 
-// refresher brings a target up to date.
+// refresher copies a document from the source service to the target service.
 type refresher struct {
 	source source
 	target target
 	logger *slog.Logger
 }
 
-// Counters in the run's result.
+// Names of the counters that the job adds to the run's result.
 const (
 	countBytes     = "bytes"     // bytes written to the target
 	countUnchanged = "unchanged" // 1 if the target was already up to date

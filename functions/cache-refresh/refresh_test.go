@@ -105,7 +105,7 @@ func TestStaleTokenFailsRun(t *testing.T) {
 		if err := w.r.target.put(t.Context(), document{body: []byte("new"), etag: `"new"`}, newer); err != nil {
 			t.Fatal(err)
 		}
-		// The first request is rejected, so the download never starts.
+		// The target rejects the token in the ETag lookup, so the download must never start.
 		w.source = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("unexpected request to the source") })
 		res, err := w.run()
 		if !errors.Is(err, fence.ErrStale) || !strings.Contains(err.Error(), "lost the lock") || res.Outcome != singleton.Failed || !slices.Equal(w.fakeTarget.puts, []string{"new"}) {

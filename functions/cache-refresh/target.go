@@ -63,8 +63,8 @@ func (f fencedTarget) put(ctx context.Context, d document, token int64) error {
 			r.Header.Set(name, value)
 		}
 	}
-	// Mark the request as idempotent, so that net/http retries it if the reused connection was
-	// closed. A nil header is not sent.
+	// Mark the request as idempotent, so that net/http retries it if the server closed the
+	// reused connection. Because the header's value is nil, net/http does not send the header.
 	r.Header["Idempotency-Key"] = nil
 	resp, err := f.send(r, token)
 	if err != nil {

@@ -86,7 +86,7 @@ func version(word string) http.HandlerFunc {
 	}
 }
 
-// fakeTarget is a fake target that records writes in order.
+// fakeTarget emulates the target service and records the writes that it receives, in order.
 type fakeTarget struct {
 	mu          sync.Mutex
 	puts        []string
@@ -125,8 +125,9 @@ func (b hookedTarget) put(ctx context.Context, d document, token int64) error {
 	return b.target.put(ctx, d, token)
 }
 
-// inProcessTransport is an in-process transport, which allows virtual time. If the request's context is
-// canceled, the client returns but the handler keeps running.
+// inProcessTransport calls a handler directly instead of using the network, so that tests can
+// run in virtual time. If the request's context is canceled, the client returns but the
+// handler keeps running.
 type inProcessTransport struct{ handler http.Handler }
 
 func (n inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -9,7 +9,8 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// Environment variables, which also appear in request errors.
+// These environment variables hold the two table names. Request errors name the variable to
+// check.
 const (
 	ordersTableVariable  = "SOLOTICK_ORDERS_TABLE"
 	reportsTableVariable = "SOLOTICK_REPORTS_TABLE"

@@ -30,7 +30,7 @@ type pages interface {
 	after(ctx context.Context, p position, until time.Time) (page, error)
 }
 
-// Counters in the run's result.
+// Names of the counters that the job adds to the run's result.
 const (
 	countOrders = "orders" // orders in the report so far, across all runs
 	countPages  = "pages"  // pages read by this run
@@ -68,7 +68,8 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 	})
 }
 
-// addPage adds the next page to s. It skips days without orders, which need no checkpoint.
+// addPage reads the next page of orders and adds it to the totals in s. It reads past days
+// without orders, to avoid a checkpoint for each empty day.
 func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (next sums, last bool, err error) {
 	if s == (sums{}) {
 		if s, err = r.begin(ctx, run); err != nil {

@@ -40,17 +40,18 @@ func TestReportIntervalBoundaries(t *testing.T) {
 			span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(5, 6)},
 		)
 	}, withOrders(
-		first,                          // 0: the boundary belongs to the previous interval
-		first.Add(time.Millisecond),    // 1
-		mondayEnd.Add(-3*24*time.Hour), // 2
-		mondayEnd, mondayEnd,           // 3, 4
-		mondayEnd.Add(time.Millisecond),         // 5
-		tuesday.Add(-orders.SettleTime),         // 6
-		tuesday.Add(-orders.SettleTime+1000000), // 7: too recent
+		first,                          // order 0: the boundary belongs to the previous interval
+		first.Add(time.Millisecond),    // order 1
+		mondayEnd.Add(-3*24*time.Hour), // order 2
+		mondayEnd, mondayEnd,           // orders 3 and 4
+		mondayEnd.Add(time.Millisecond),         // order 5
+		tuesday.Add(-orders.SettleTime),         // order 6
+		tuesday.Add(-orders.SettleTime+1000000), // order 7: too recent for Tuesday's report
 	))
 }
 
-// An order must reach the table within the settle time. Otherwise no report includes it.
+// A report includes an order that is stored late, provided that the delay is within
+// orders.SettleTime.
 func TestLateOrderWithinSettleTime(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		time.Sleep(time.Until(monday))
@@ -113,7 +114,8 @@ func withThreePages() singletontest.Option {
 	return withOrders(append(placed, mondayEnd.Add(time.Hour), mondayEnd.Add(2*time.Hour))...)
 }
 
-// emptyDays is the number of queries for empty days in the first interval.
+// emptyDays is the number of days without orders in the first report's interval. Each costs
+// one query.
 const emptyDays = 7
 
 func killRun(w *singletontest.World, beforePage int) {

@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// sums is a report in progress. It is stored as the cursor, so that the position and the
-// totals always belong to the same page.
+// sums holds the running totals of an unfinished report and the position reached. Both are
+// stored together as the run's cursor, so a resumed run cannot count a page twice.
 type sums struct {
 	After    int64    `json:"after"` // start of the interval, Unix ms
 	Position position `json:"place"` // position of the last counted order
@@ -56,7 +56,7 @@ func (s *sums) UnmarshalJSON(data []byte) error {
 	type fields sums
 	err := json.Unmarshal(data, (*fields)(s))
 	if err == nil && (s.Position.At < s.After || s.Orders < 0) {
-		err = fmt.Errorf("position %d is before the interval start %d, or order count %d is negative", s.Position.At, s.After, s.Orders)
+		err = fmt.Errorf("the position (%d) must not precede the start of the interval (%d), and the order count (%d) must not be negative", s.Position.At, s.After, s.Orders)
 	}
 	return err
 }

@@ -84,7 +84,8 @@ func withOrders(placedAt ...time.Time) singletontest.Option {
 	})
 }
 
-// total returns the sum of the orders with these indexes. Each subset has a unique sum.
+// total returns the combined value of the seeded orders with the given indexes. No two sets of
+// orders have the same value, so a report's total shows which orders it counted.
 func total(numbers ...int) (sum int64) {
 	for _, i := range numbers {
 		sum += int64(1) << i
@@ -121,7 +122,7 @@ func queries(w *singletontest.World) (n int) {
 	return n
 }
 
-// span holds the report fields that tests compare.
+// span holds the fields of a report that the tests compare.
 type span struct {
 	tick, after, upTo time.Time
 	orders, total     int64

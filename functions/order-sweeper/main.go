@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// The variable's name also appears in request errors.
+// ordersTableVariable holds the name of the orders table. Request errors name this variable.
 const ordersTableVariable = "SOLOTICK_ORDERS_TABLE"
 
 func main() {

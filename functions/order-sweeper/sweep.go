@@ -41,7 +41,7 @@ type sweeper struct {
 	maxPerRun int
 }
 
-// Counters in the run's result.
+// Names of the counters that the job adds to the run's result.
 const (
 	countClosed   = "closed"
 	countSkipped  = "skipped"   // orders already changed by another client
@@ -89,7 +89,7 @@ func (s *sweeper) closeAndLog(ctx context.Context, h holder, id string) error {
 		h.Count(countSkipped, 1)
 		s.logger.LogAttrs(ctx, slog.LevelDebug, "order skipped", attrs...)
 		return nil
-	case errors.Is(err, lockkit.ErrUnknownOutcome): // takes precedence over a lost lease
+	case errors.Is(err, lockkit.ErrUnknownOutcome): // check this first, because err may also report a lost lease
 		s.logger.LogAttrs(ctx, slog.LevelWarn, "write outcome unknown", attrs...)
 	case errors.Is(err, lockkit.ErrLeaseLost):
 		s.logger.LogAttrs(ctx, slog.LevelWarn, "stale write rejected", attrs...)

@@ -88,8 +88,8 @@ func TestExactlyAtLimitReportsNoneLeft(t *testing.T) {
 	})
 }
 
-// The third order is ready half a second after the deadline. It and all later orders stay open
-// for the next run.
+// The sweeper reaches the third order half a second after the deadline. That order and all
+// later orders must stay open for the next run.
 func TestSweepStopsAtDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

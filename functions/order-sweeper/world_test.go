@@ -79,7 +79,7 @@ func (w *world) set(id, status string) {
 	}
 }
 
-// closes lists the tokens that closed an order.
+// closes returns the fencing token of each run that closed the given order.
 func (w *world) closes(id string) []int64 {
 	w.t.Helper()
 	o, err := orders.Read(w.db.Item("orders", orders.Key(id)))

@@ -35,7 +35,7 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table string) err
 		o.MinDelay, o.MaxDelay = 100*time.Millisecond, time.Second
 	})
 	if err := wait.Wait(ctx, &dynamodb.DescribeTableInput{TableName: aws.String(table)}, time.Minute); err != nil {
-		return fmt.Errorf("create table %q: wait until active: %w", table, err)
+		return fmt.Errorf("table %q was created but did not become active: %w", table, err)
 	}
 	return nil
 }

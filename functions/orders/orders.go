@@ -140,11 +140,11 @@ func number(v types.AttributeValue) (int64, error) {
 // the environment variable that holds the table name.
 func Advised(err error, variable string) error {
 	if _, ok := errors.AsType[*types.ResourceNotFoundException](err); ok {
-		return fmt.Errorf("set %s to a table in this Region, or create the table: %w", variable, err)
+		return fmt.Errorf("%w; create the table, or set %s to a table in this Region", err, variable)
 	}
 	// The SDK has no error type for a missing index.
 	if api, ok := errors.AsType[smithy.APIError](err); ok && strings.Contains(api.ErrorMessage(), "does not have the specified index") {
-		return fmt.Errorf("set %s to the orders table, or create the index: %w", variable, err)
+		return fmt.Errorf("%w; create the index, or set %s to the orders table", err, variable)
 	}
 	return err
 }

@@ -32,7 +32,8 @@ func run(ctx context.Context) error {
 		Region: os.Getenv("AWS_REGION"), BaseEndpoint: aws.String(os.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
 		Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
 	})}
-	// Seed the orders first, because jobs start as soon as the port is open.
+	// Seed the orders before listening, because `solotick up` starts the jobs as soon as the
+	// port is open.
 	if err := errors.Join(s.fill(ctx), s.sell(ctx, time.Now())); err != nil {
 		return err
 	}
@@ -62,7 +63,7 @@ func run(ctx context.Context) error {
 
 const (
 	refillInterval = 250 * time.Millisecond
-	openOrders     = 9                // enough to make a run visible in the web UI, but short
+	openOrders     = 9                // keeps an order-sweeper run short, but long enough to see in the web UI
 	expiryAge      = 30 * time.Minute // age at which order-sweeper closes an order
 	maxOrders      = 1000             // number of orders to keep
 
@@ -70,7 +71,7 @@ const (
 	initialHistory = 2 * time.Hour // how far back the initial orders go
 )
 
-// orderGenerator generates orders.
+// orderGenerator fills the orders table with sample orders.
 type orderGenerator struct {
 	client *dynamodb.Client
 	table  string

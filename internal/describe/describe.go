@@ -15,27 +15,30 @@ import (
 )
 
 const (
-	// File names the variable that requests a description. If it is set, the executable writes a
-	// [Program] to that path and exits.
+	// File names the environment variable with which the CLI asks a job's executable for its
+	// settings. If it is set to a path, the executable writes a [Program] to that path and
+	// exits.
 	File = "SOLOTICK_DESCRIBE"
 	// Spec names the variable that holds [job.Spec] fields; see [DecodeSpec]. The fields
 	// override a Go job's compiled settings. A wrapped function gets all its settings this way.
 	Spec = "SOLOTICK_SPEC"
-	// Continuations names the variable that is "true" if an observer continues a wrapped
-	// function's unfinished ticks. The wrapper rejects FinishWithin unless the variable is set,
-	// because nothing would resume an unfinished tick.
+	// Continuations names the environment variable that is "true" if an observer function is
+	// deployed to resume the job's unfinished ticks. The wrapper rejects FinishWithin unless the
+	// variable is set.
 	Continuations = "SOLOTICK_CONTINUATIONS"
 	// Final names the variable that is "true" if a wrapped function handles the final step of a
 	// partitioned tick.
 	Final = "SOLOTICK_FINAL"
-	// Manifest names the observer's variable with the Parameter Store path of the manifest.
+	// Manifest names the environment variable that tells the observer where the stack's manifest
+	// (its list of jobs and resources) is stored in Parameter Store.
 	Manifest = "SOLOTICK_MANIFEST"
 )
 
 // Version is the format version of [Program]. Fields are added, never changed.
 const Version = 1
 
-// Program describes an executable.
+// Program is what a job's executable reports about itself, including its settings and the
+// environment variables that it reads.
 type Program struct {
 	Version   int        `json:"version"`
 	Job       job.Spec   `json:"job"`
@@ -63,7 +66,7 @@ const (
 func ReadSpec(spec job.Spec, text string) (job.Spec, error) {
 	changed, err := DecodeSpec(spec, text)
 	if err != nil {
-		return spec, fmt.Errorf(`%s is %q (%w): must be a JSON object of job settings, such as {"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}`, Spec, text, err)
+		return spec, fmt.Errorf(`invalid %s %q: %w; the value must be a JSON object of job settings, such as {"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}`, Spec, text, err)
 	}
 	return changed, nil
 }

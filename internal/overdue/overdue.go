@@ -39,8 +39,9 @@ type Watch struct {
 	// phase).
 	Delivered time.Time
 
-	// FinishWithin extends the awaited tick's allowance. It is separate from Takes, because a
-	// longer Takes would also select a later tick as the awaited tick.
+	// FinishWithin is extra time for completing the tick that [Watch.Awaited] returns. It is not
+	// included in Takes, because Awaited ignores the ticks that are due within Takes of the last
+	// completed tick.
 	FinishWithin time.Duration
 	Window       time.Duration // the schedule's flexible window
 	// Deadline is when the unfinished tick of a job with FinishWithin becomes overdue. It is
@@ -48,8 +49,9 @@ type Watch struct {
 	Deadline time.Time
 }
 
-// Awaited returns the next tick that must be completed, or the zero time if there is none. For
-// a rate with an unknown phase, it returns the latest possible time.
+// Awaited returns the next tick that must be completed, or the zero time if there is none. If
+// Delivered is zero, the exact due times of a rate schedule are unknown, so Awaited returns
+// the latest time at which that tick could be due.
 func (w Watch) Awaited() time.Time {
 	after := w.Since
 	if !w.Done.IsZero() && w.Done.Add(w.Takes).After(after) {
@@ -64,7 +66,7 @@ func (w Watch) Awaited() time.Time {
 	return w.Schedule.From(w.Delivered).Next(after)
 }
 
-// Overdue reports whether the awaited tick should have been completed by now.
+// Overdue reports whether the tick from [Watch.Awaited] should have been completed by now.
 func (w Watch) Overdue(now time.Time) bool {
 	if w.FinishWithin > 0 && !w.Deadline.IsZero() {
 		return !now.Before(w.Deadline)
@@ -73,9 +75,9 @@ func (w Watch) Overdue(now time.Time) bool {
 	return !due.IsZero() && now.After(due.Add(w.Takes+w.FinishWithin))
 }
 
-// Missed returns the newest uncompleted tick that should have been delivered by now, or zero if
-// there is none. For a rate with an unknown phase, it counts from the last completed tick or
-// from Since.
+// Missed returns the newest uncompleted tick that should have been delivered by now, or zero
+// if there is none. If Delivered is zero, the ticks of a rate schedule are counted from the
+// last completed tick, or else from Since.
 func (w Watch) Missed(now time.Time) time.Time {
 	phase := cmp.Or(w.Delivered, w.Done, w.Since)
 	due := w.Schedule.From(phase).Last(now.Add(-w.Window - time.Minute))
@@ -88,7 +90,8 @@ func (w Watch) Missed(now time.Time) time.Time {
 // Every is the observer's polling interval.
 const Every = 10 * time.Minute
 
-// Job is an entry in the observer's input.
+// Job describes one job for the observer, the Lambda function that monitors jobs. The
+// observer's scheduled event contains a list of them.
 type Job struct {
 	Name     string  `json:"job"`
 	Schedule string  `json:"schedule"`
@@ -100,13 +103,14 @@ type Job struct {
 	Label    string `json:"label,omitempty"`    // the name that commands accept
 	Tickless bool   `json:"tickless,omitempty"` // runs have no tick, so the observer monitors their start times
 
-	// The standalone template sets these instead of Takes, because CloudFormation has no
-	// arithmetic.
+	// The standalone CloudFormation template cannot compute Takes, so it sets these fields
+	// instead. [Job.Watch] derives Takes from them.
 	Timeout float64 `json:"timeout_s,omitempty"`
 	Retries int     `json:"retries,omitempty"`
 	MaxAge  float64 `json:"max_age_s,omitempty"`
 
-	// These fields and MaxAge are set for a job that the observer continues.
+	// These fields and MaxAge are set for a job with FinishWithin, whose unfinished ticks the
+	// observer resumes.
 	FinishWithin float64 `json:"finish_within_s,omitempty"`
 	Lease        float64 `json:"lease_s,omitempty"`
 	Window       float64 `json:"window_s,omitempty"`
@@ -121,7 +125,7 @@ func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
 	return j
 }
 
-// Spec returns the settings that the observer needs to continue the job.
+// Spec returns the settings that the observer needs to resume the job's unfinished ticks.
 func (j Job) Spec() job.Spec {
 	return job.Spec{Name: j.Name, FinishWithin: seconds(j.FinishWithin), Lease: seconds(j.Lease), MaxAge: seconds(j.MaxAge)}
 }
@@ -135,7 +139,8 @@ func (j Job) takes() time.Duration {
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-// Watch validates j and returns a Watch with its schedule and allowance.
+// Watch validates j and returns a Watch with the job's schedule and the time allowed for each
+// tick.
 func (j Job) Watch() (Watch, error) {
 	takes := j.takes()
 	if j.Name == "" || takes <= 0 {

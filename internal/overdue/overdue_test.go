@@ -52,8 +52,9 @@ func firstOverdue(w overdue.Watch, from, last, end time.Time) time.Time {
 	return time.Time{}
 }
 
-// A healthy job is never overdue during 2028, which has a leap day and two clock changes.
-// After the job stops, it is overdue at the first poll after the next tick's allowance.
+// The test simulates 2028, which has a leap day and two clock changes. A healthy job must
+// never be overdue. After the job stops, it must be overdue at the first poll after its next
+// tick should have completed.
 func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 	for expression, want := range map[string]struct {
 		missed string        // the first tick that does not complete
@@ -103,7 +104,8 @@ func TestTakes(t *testing.T) {
 		if c.window > 0 || c.spec.Timeout == 0 {
 			continue
 		}
-		// The standalone template passes the raw settings.
+		// The standalone CloudFormation template passes the timeout, retries and maximum age
+		// instead of Takes. They must give the same result.
 		parts := overdue.Job{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
 		if got, err := parts.Watch(); err != nil || got.Takes != c.want {
 			t.Errorf("%s, from raw settings: %s (%v), want %s", name, got.Takes, err, c.want)
@@ -189,7 +191,7 @@ func TestMissed(t *testing.T) {
 		schedule                          string
 		since, done, delivered, now, want int // minutes
 	}{
-		{cron, 10, 0, 0, 65, 0}, // inside the window
+		{cron, 10, 0, 0, 65, 0}, // the tick at minute 60 may still be delivered
 		{cron, 10, 0, 0, 66, 60},
 		{cron, 10, 0, 0, 200, 180},
 		{cron, 10, 60, 0, 70, 0},

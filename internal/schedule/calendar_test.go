@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// part is a field item with an independent model of its meaning.
+// part is one item of a cron field, such as 1-5. Its has function decides whether a value
+// matches, without using the parser under test.
 type part struct {
 	text string
 	has  func(local time.Time, value int) bool
@@ -141,7 +142,7 @@ func TestLongestBoundsAllIntervals(t *testing.T) {
 	}{
 		{"cron(0 2 * * ? *)", "", day},
 		{"cron(0 4 * * ? *)", "Europe/Berlin", 25 * time.Hour},
-		{"cron(30 2 * * ? *)", "Europe/Berlin", 47 * time.Hour}, // skipped in spring
+		{"cron(30 2 * * ? *)", "Europe/Berlin", 47 * time.Hour}, // 02:30 does not exist on the day that daylight saving time starts
 		{"cron(0 4 ? * MON-FRI *)", "Europe/Berlin", 73 * time.Hour},
 		{"cron(0 0 1 * ? *)", "", 31 * day},
 		{"cron(0 0 L * ? *)", "", 31 * day},

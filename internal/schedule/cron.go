@@ -119,8 +119,9 @@ func firstAt(wall time.Time, location *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// searchStart is the first day that longest examines. A fixed date keeps CDK synthesis
-// deterministic. The following 100 years include every calendar layout.
+// searchStart is the first day that the longest method examines. The date is fixed so that CDK
+// synthesis is deterministic. The next 100 years include leap and common years that start on
+// every weekday.
 var searchStart = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // maxDays is the number of due days that longest examines. It covers ten years of a daily

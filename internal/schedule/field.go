@@ -14,8 +14,8 @@ type field struct {
 	name     string
 	min, max int
 	names    []string // value names, starting at min
-	// If unbounded is true, the field accepts out-of-range values, which never match. Its ranges
-	// cannot wrap around.
+	// If unbounded is true, a value outside min to max is accepted but never matches a date. A
+	// range in such a field must be ascending.
 	unbounded bool
 }
 
@@ -60,7 +60,7 @@ func (f field) item(text string) ([]int, error) {
 	}
 	if stepped {
 		longest := f.max
-		if span != "*" && f.name == minutes.name { // deployed rules use 0/60, but EventBridge rejects */60
+		if span != "*" && f.name == minutes.name { // EventBridge accepts 0/60 as minutes, but rejects */60
 			longest++
 		}
 		if step, err = number(steps); err != nil || step > longest {
@@ -103,7 +103,7 @@ func (f field) value(text string) (int, error) {
 	if f.names != nil {
 		names = fmt.Sprintf(", or %s to %s", f.names[0][:3], f.names[len(f.names)-1][:3])
 	}
-	return 0, f.errorf("invalid value %.40q: expected %d to %d%s", text, f.min, f.max, names)
+	return 0, f.errorf("invalid value %.40q: must be %d to %d%s", text, f.min, f.max, names)
 }
 
 func (f field) errorf(format string, args ...any) error {
@@ -160,7 +160,8 @@ func newDayRules(ofMonth, ofWeek string) ([]dayRule, error) {
 	return rules, nil
 }
 
-// dayOfMonth parses L, L-n, nW or a standard item.
+// dayOfMonth parses one item of the day-of-month field, such as 1-15, L (the last day), L-3 or
+// 15W (the weekday nearest to the 15th).
 func dayOfMonth(item string) (dayRule, error) {
 	text, onWeekday := strings.CutSuffix(item, "W")
 	back, fromLast := strings.CutPrefix(text, "L")
@@ -175,10 +176,10 @@ func dayOfMonth(item string) (dayRule, error) {
 		n, err = daysOfMonth.value(text)
 	case ok:
 		if n, err = number(before); err != nil || n >= daysOfMonth.max {
-			err = daysOfMonth.errorf("invalid value %.40q: expected L-1 to L-30", item)
+			err = daysOfMonth.errorf("invalid value %.40q: must be L-1 to L-30", item)
 		}
 	case back != "":
-		err = daysOfMonth.errorf("invalid value %.40q: expected L, L-3 or LW", item)
+		err = daysOfMonth.errorf("invalid value %.40q: must be L, L-3 or LW", item)
 	}
 	return func(m month, day int) bool {
 		due := n
@@ -214,7 +215,8 @@ func (m month) nearestWeekday(day int) int {
 	}
 }
 
-// dayOfWeek parses L, nL, n#k or a standard item.
+// dayOfWeek parses one item of the day-of-week field, such as MON-FRI, L (Saturday), 6L (the
+// last Friday) or 6#3 (the third Friday).
 func dayOfWeek(item string) (dayRule, error) {
 	if item == "L" {
 		item = "SAT"

@@ -109,8 +109,9 @@ func parse(text string, location *time.Location) (expression, error) {
 
 // Next returns the first due time after t in UTC, or the zero time if there is none.
 //
-// AWS counts a rate from the schedule's creation, which is unknown here. Next counts from 1970
-// unless [Schedule.From] has set the phase.
+// AWS counts the intervals of a rate expression from the schedule's creation, a time that this
+// package does not know. Next counts them from the Unix epoch, unless [Schedule.From] has
+// supplied a known tick.
 func (s Schedule) Next(t time.Time) time.Time {
 	if s.expression == nil {
 		return time.Time{}
@@ -153,7 +154,9 @@ func (s Schedule) Every() (time.Duration, bool) {
 	return r.every, ok
 }
 
-// From aligns a rate schedule with a known tick. It returns other schedules unchanged.
+// From shifts a rate schedule so that it is due at the given tick. For example, rate(1 hour)
+// with a tick at 02:17 is due at 17 minutes past each hour. Other schedules are returned
+// unchanged.
 func (s Schedule) From(tick time.Time) Schedule {
 	if r, ok := s.expression.(rate); ok {
 		r.phase = tick.UnixMilli() % r.every.Milliseconds()
@@ -176,8 +179,9 @@ func (s Schedule) Longest() time.Duration {
 	return s.expression.longest()
 }
 
-// Check returns an error if the schedule is never due. An expired schedule gives only a
-// warning, because a stack that already contains it must remain deployable.
+// Check returns an error if the schedule has no due time at all. If all due times are in the
+// past, Check returns only a warning, because a stack that already contains the schedule must
+// remain deployable.
 func (s Schedule) Check(now time.Time) (warning string, err error) {
 	if !s.Next(now).IsZero() {
 		return "", nil
@@ -192,10 +196,11 @@ func (s Schedule) Check(now time.Time) (warning string, err error) {
 	return fmt.Sprintf("the last due time was %s: if the schedule is new, EventBridge rejects it", last.Format(time.RFC3339)), nil
 }
 
-// rate is due at every multiple of an interval, shifted by a phase.
+// rate is a rate(...) expression. It is due at fixed intervals from the Unix epoch plus an
+// offset, the phase.
 type rate struct {
 	every time.Duration
-	phase int64 // ms
+	phase int64 // offset of the due times, in milliseconds
 }
 
 const day = 24 * time.Hour
@@ -259,8 +264,9 @@ func (o once) next(t time.Time) time.Time {
 func (o once) longest() time.Duration { return 0 }
 
 // WithInterval fills in a missing ExpectedInterval with the longest time between two ticks.
-// The value is capped at CatchUp, so a valid spec stays valid. Deployed Go jobs do not derive
-// the value, because their binaries include neither this package nor time zone data.
+// The value is capped at CatchUp, so a valid spec stays valid. A deployed Go job cannot
+// compute the value itself, because its binary includes neither this package nor time zone
+// data.
 func WithInterval(spec job.Spec) job.Spec {
 	if s, err := Parse(spec.Schedule, spec.TimeZone); err == nil && spec.ExpectedInterval == 0 {
 		spec.ExpectedInterval = s.Longest()

@@ -20,7 +20,7 @@ func at(t *testing.T, s string) time.Time {
 func TestNext(t *testing.T) {
 	tests := map[string]struct {
 		expression, zone, after string
-		want                    []string // "": never again
+		want                    []string // "" means that the schedule is never due again
 	}{
 		"nightly":                    {"cron(0 2 * * ? *)", "Europe/Berlin", "2026-12-16T23:00:00Z", []string{"2026-12-17T01:00:00Z", "2026-12-18T01:00:00Z"}},
 		"UTC without a zone":         {"cron(30 9 * * ? *)", "", "2026-12-16T09:30:00Z", []string{"2026-12-17T09:30:00Z"}},
@@ -141,12 +141,12 @@ func TestBadExpressions(t *testing.T) {
 		{"cron(0 2 ? * 3#1,6#3 *)", "", "more than one #"},
 		{"cron(0 2 ? * MON#6 *)", "", "1 to 5"},
 		{"cron(0 2 L-31 * ? *)", "", "L-1 to L-30"},
-		{"cron(0 2 L3 * ? *)", "", "expected L, L-3 or LW"},
+		{"cron(0 2 L3 * ? *)", "", "must be L, L-3 or LW"},
 		{"cron(0/70 2 * * ? *)", "", "up to 59"},
 		{"cron(0 2 * * ? 2030-2027)", "", `range "2030-2027"`},
 		{"cron(0 2 " + strings.Repeat("1,", 130) + "1 * ? *)", "", "256"},
 		{"rate(106752 days)", "", "106751 days"},
-		{"cron(0 2 ? * 0 *)", "", `field day of week: invalid value "0": expected 1 to 7, or SUN to SAT`},
+		{"cron(0 2 ? * 0 *)", "", `field day of week: invalid value "0": must be 1 to 7, or SUN to SAT`},
 		{"rate(1 minutess)", "", "rate(1 minutess)"},
 		{"rate(99999999999 days)", "", "too large"},
 		{"at(2026-03-29T02:30:00)", "Europe/Berlin", "clock change"},

@@ -10,7 +10,7 @@ import (
 
 func TestWithInterval(t *testing.T) {
 	weekdays := job.Spec{Name: "j", Schedule: "cron(0 4 ? * MON-FRI *)", TimeZone: "Europe/Berlin"}
-	if got := WithInterval(weekdays).ExpectedInterval; got != 73*time.Hour { // over a weekend in autumn
+	if got := WithInterval(weekdays).ExpectedInterval; got != 73*time.Hour { // Friday to Monday, plus an hour when daylight saving time ends
 		t.Errorf("expected interval %s", got)
 	}
 	weekdays.ExpectedInterval = 24 * time.Hour

@@ -8,17 +8,18 @@ import (
 	"strings"
 )
 
-// Temporary resources have fixed names, so that a check can remove the leftovers of an earlier
-// check.
+// The temporary resources of `solotick check` have fixed names, so that the command can delete
+// any that an interrupted check left behind.
 const (
 	// Prefix starts the names of temporary schedules and tables.
 	Prefix = "solotick-check-"
 	// Lock is the lock that prevents concurrent checks.
 	Lock = "solotick-check"
-	// TestLock is the lock that the check acquires as a test. Data is the item for test writes.
+	// TestLock names the lock that `solotick check` acquires to test locking. Data names the
+	// item that it uses for test writes.
 	TestLock = "solotick-check-tried"
 	Data     = "solotick-check-data"
-	// Other is a lock that the check role must not be able to access.
+	// Other names a lock that the IAM role of `solotick check` must not be able to access.
 	Other = "solotick-check-other"
 )
 
@@ -29,8 +30,8 @@ func Scratch(stack string) string { return Prefix + stack }
 type Parts struct {
 	Parameters string // Parameter Store path of the manifest
 	Table      string // the lock table
-	Scratch    string // see [Scratch]
-	Schedules  string // wildcard for the temporary schedules
+	Scratch    string // the temporary table; see [Scratch]
+	Schedules  string // ARN pattern that matches the temporary schedules
 	Jobs       []Job
 }
 
@@ -65,7 +66,7 @@ type Policy struct {
 	Statement []Statement
 }
 
-// For returns the policy that the check needs for a stack.
+// For returns the IAM policy that `solotick check` needs for a stack.
 func For(p Parts) Policy {
 	each := func(of func(Job) string) []string {
 		var all []string
@@ -83,7 +84,7 @@ func For(p Parts) Policy {
 	schedules := each(func(j Job) string { return j.Schedule })
 	deliverers := each(func(j Job) string { return j.Deliverer })
 	groups := each(func(j Job) string { return j.Logs })
-	for _, g := range groups { // filters use the plain ARN, and log events use the wildcard
+	for _, g := range groups { // DescribeMetricFilters needs the plain ARN; FilterLogEvents needs ARN:*
 		groups = append(groups, g+":*")
 	}
 	queues := append(each(func(j Job) string { return j.Failed }), each(func(j Job) string { return j.Undelivered })...)
@@ -122,7 +123,7 @@ func For(p Parts) Policy {
 	policy := Policy{Version: "2012-10-17"}
 	for _, s := range append(all, forContinuations(p)...) {
 		s.Effect = "Allow"
-		keys, limited := s.Condition["ForAllValues:StringEquals"]["dynamodb:LeadingKeys"] // a new installation has no locks
+		keys, limited := s.Condition["ForAllValues:StringEquals"]["dynamodb:LeadingKeys"] // keys is empty if there are no jobs yet
 		if len(s.Resource) > 0 && s.Resource[0] != "" && (!limited || len(keys) > 0) {
 			policy.Statement = append(policy.Statement, s)
 		}

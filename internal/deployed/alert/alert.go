@@ -18,7 +18,7 @@ import (
 // State is a job's health.
 type State string
 
-// The states. Messages report a change to Healthy as "recovered".
+// The health states of a job. Alerts report a change to Healthy as "recovered".
 const (
 	Healthy     State = ""
 	Failing     State = "failing"
@@ -26,7 +26,7 @@ const (
 	Disappeared State = "disappeared"
 )
 
-// String returns the word that messages use.
+// String returns the state as it appears in alerts, such as "recovered" for Healthy.
 func (s State) String() string { return cmp.Or(string(s), "recovered") }
 
 // heartbeatGrace allows for clock skew before a holder counts as dead.
@@ -37,8 +37,8 @@ type Record struct {
 	Job    overdue.Job `json:"job"`
 	State  State       `json:"state,omitempty"`
 	Reason string      `json:"reason,omitempty"`
-	// LastRun and LastTick are the end of the last run and the last completed tick when State was
-	// set, in Unix milliseconds.
+	// LastRun is when the job's last run ended, and LastTick is its last completed tick. Both
+	// are in Unix milliseconds and are recorded whenever State changes.
 	LastRun  int64 `json:"last_run,omitempty"`
 	LastTick int64 `json:"last_tick,omitempty"`
 }
@@ -52,12 +52,15 @@ type Observation struct {
 	Missed time.Time // the overdue tick, if any
 }
 
-// Next returns the record after an observation. A failing job does not also become overdue. Only
-// a completed run is a recovery: a pause or a schedule change is not.
+// Next returns r updated with the job's health in o. A job that is Failing stays Failing if it
+// also misses a tick. A job becomes Healthy again only by completing a run, not by being
+// paused or rescheduled.
 func (r Record) Next(o Observation, now time.Time) Record {
 	last := cmp.Or(o.Lock.Prev, &control.Record{})
 	next := Record{Job: r.Job, LastRun: max(last.Ended.UnixMilli(), 0), LastTick: max(o.Lock.Tick.UnixMilli(), 0)}
-	// A long job may have started its next tick, so its last outcome alone is not enough.
+	// A job with FinishWithin may have completed one tick and started the next since the last
+	// poll. Its last outcome is then Continued, so also check whether the completed tick has
+	// advanced.
 	progressed := last.Outcome == string(singleton.Continued) && next.LastTick > r.LastTick
 	completed := progressed || last.Outcome == string(singleton.Completed) && next.LastRun != r.LastRun
 	switch reason := failure(o.Lock, now); {

@@ -14,7 +14,7 @@ import (
 
 const (
 	maxSeparate = 5    // if one poll has more changes, they are sent as one summary
-	maxListed   = 6000 // bytes of job lines in a summary; chat clients show 8,000 characters
+	maxListed   = 6000 // maximum bytes in a summary's job list; chat clients show 8,000 characters
 	maxSubject  = 99   // SNS's limit
 )
 
@@ -37,8 +37,9 @@ func Batches(changes []Record) (batches [][]Record) {
 	return batches
 }
 
-// Publish sends one message for a batch. HTTPS subscribers get the custom notification format of
-// AWS's chat integration, which drops plain text.
+// Publish sends one SNS message for a batch of changes. HTTPS subscribers receive it in the
+// custom notification format of AWS's chat integration, because that integration ignores plain
+// text.
 func (t Topic) Publish(ctx context.Context, batch []Record) error {
 	title, body := t.describe(batch[0])
 	if len(batch) > 1 {
@@ -77,7 +78,8 @@ func (r Record) headline() string {
 	return r.Name() + " " + r.State.String()
 }
 
-// summarize lists problems before recoveries, so that truncation does not hide them.
+// summarize builds one message for several jobs. It lists unhealthy jobs before recovered
+// jobs, so that truncating a long list drops the recovered jobs first.
 func (t Topic) summarize(batch []Record) (title, body string) {
 	var counts []string
 	var list strings.Builder
@@ -105,7 +107,8 @@ func (t Topic) summarize(batch []Record) (title, body string) {
 	return title, fmt.Sprintf("%s\n\nRun: %s status\n\n%s", title, t.Command, &list)
 }
 
-// subject returns one line of printable ASCII. It shortens the middle, because the state is last.
+// subject converts a title to an SNS subject, which must be one short line of printable ASCII.
+// It cuts a long title in the middle, to keep the job's state at the end.
 func subject(title string) string {
 	text := strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

@@ -48,7 +48,8 @@ func (s Store) Load(ctx context.Context) (map[string]Record, error) {
 	return records, nil
 }
 
-// Save stores a record, or deletes it if its job has disappeared.
+// Save stores a record. If the record's State is Disappeared, Save deletes the stored item
+// instead.
 func (s Store) Save(ctx context.Context, r Record) error {
 	text, err := json.Marshal(r)
 	if err != nil {

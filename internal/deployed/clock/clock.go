@@ -21,7 +21,8 @@ type Clock interface {
 	Sleep(ctx context.Context, d time.Duration) bool
 	// WithDeadlineCause is [context.WithDeadlineCause] on this clock.
 	WithDeadlineCause(ctx context.Context, d time.Time, cause error) (context.Context, context.CancelFunc)
-	// Adopt moves the deadline of a Lambda invocation onto this clock.
+	// Adopt returns a context with the deadline of ctx, a Lambda invocation's context, but
+	// measured on this clock. A debugger pause then extends the deadline.
 	Adopt(ctx context.Context) (context.Context, context.CancelFunc)
 }
 
@@ -31,20 +32,23 @@ type Timer interface {
 	Reset(d time.Duration) bool
 }
 
-// Instant is one reading of a Clock. A lease needs both times: monotonic time stops while a
-// machine is suspended, and wall time can be set back.
+// Instant is one reading of a Clock. It has both monotonic and wall time, because neither
+// alone can measure a lease: monotonic time stops while a machine is suspended, and wall time
+// can be set back.
 type Instant struct {
 	Mono   time.Duration // since an arbitrary start, without pauses; always positive
 	Wall   time.Duration // since the Unix epoch
 	Paused time.Duration // total time for which the clock has been paused
 }
 
-// Since returns the elapsed monotonic and wall time, without pauses.
+// Since returns the monotonic and wall time elapsed since an earlier reading, excluding
+// debugger pauses.
 func (i Instant) Since(earlier Instant) (mono, wall time.Duration) {
 	return i.Mono - earlier.Mono, i.Wall - earlier.Wall - (i.Paused - earlier.Paused)
 }
 
-// Age returns the elapsed time including pauses. Use it for limits that DynamoDB enforces.
+// Age returns the elapsed time, including debugger pauses. Use it for time limits that
+// DynamoDB enforces, because DynamoDB's clock does not pause.
 func (i Instant) Age(earlier Instant) time.Duration {
 	mono, wall := i.Since(earlier)
 	return max(mono, wall) + i.Paused - earlier.Paused

@@ -58,7 +58,7 @@ func TestNowExcludesPauses(t *testing.T) {
 			{func() { time.Sleep(time.Second) }, time.Second, 0},
 			{func() { j.pauseFor(time.Hour) }, time.Second, time.Hour},
 			{func() { time.Sleep(time.Second) }, 2 * time.Second, time.Hour},
-			{func() { j.pause(); time.Sleep(time.Minute) }, 2 * time.Second, time.Hour + time.Minute}, // resumed, but not yet recorded
+			{func() { j.pause(); time.Sleep(time.Minute) }, 2 * time.Second, time.Hour + time.Minute}, // the file still shows the pause as in progress
 			{func() { j.resume(); time.Sleep(time.Second) }, 3 * time.Second, time.Hour + time.Minute},
 		} {
 			step.do()

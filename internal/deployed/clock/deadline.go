@@ -49,7 +49,7 @@ func (l *pausableContext) end(err, cause error) {
 	})
 }
 
-// Deadline returns the current deadline, including pauses so far.
+// Deadline returns the original deadline, extended by all debugger pauses since it was set.
 func (l *pausableContext) Deadline() (time.Time, bool) {
 	d := l.deadline.Add(l.clock.Now().Paused - l.paused)
 	if parent, ok := l.Context.Deadline(); ok && parent.Before(d) {

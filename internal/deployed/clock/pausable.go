@@ -22,7 +22,7 @@ type pausable struct {
 
 func newPausable(file string) *pausable {
 	c := &pausable{file: file, last: Instant{Mono: 1}, readAt: time.Now()}
-	c.Now() // record earlier pauses now, so that the next reading does not subtract them
+	c.Now() // count existing pauses now, so they are not subtracted from later elapsed time
 	return c
 }
 

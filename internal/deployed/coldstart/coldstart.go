@@ -1,8 +1,8 @@
 // Package coldstart adjusts a job's settings if initialization has used part of the timeout.
 //
 // Lambda normally initializes a function before the timeout starts. After a crash, or if
-// initialization takes more than 10 seconds, Lambda counts it against the timeout instead.
-// Lambda does not report which case applies.
+// initialization takes more than 10 seconds, the initialization time counts against the
+// timeout. Lambda does not tell the function whether this has happened.
 package coldstart
 
 import (

@@ -55,7 +55,7 @@ func (c *connection) Do(r *http.Request) (*http.Response, error) {
 
 func TestRetryWithSlowInitTakesOver(t *testing.T) {
 	for _, c := range []struct {
-		settings                      job.Spec // an empty Name selects an adopted function
+		settings                      job.Spec // without a Name, the function keeps its own triggers
 		timeout, firstInit, retryInit time.Duration
 	}{
 		{job.Spec{Name: "a"}, 43 * s, 0, 9 * s},

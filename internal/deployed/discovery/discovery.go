@@ -28,11 +28,12 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// Query selects functions. The zero value selects all adopted functions, and the scheduled
-// functions whose adoption is incomplete.
+// Query selects functions. The zero value selects all functions that are set up for solotick
+// (adopted). It also selects scheduled functions that have the solotick layer but do not start
+// the wrapper.
 type Query struct {
 	Names      []string // only these functions; a function that does not exist is omitted
-	Candidates bool     // also functions that are not adopted, if they are scheduled or named
+	Candidates bool     // also select unadopted functions that have a schedule or are in Names
 }
 
 // RequestError is a failed AWS request.
@@ -141,8 +142,9 @@ func (f *finder) readFunction(ctx context.Context, name string, qualifier *strin
 	return function, true, nil
 }
 
-// resolve returns a trigger's target and whether the query selects it. An alias or version can
-// have other layers and variables than $LATEST, so it is read separately.
+// resolve returns the function with the given target ARN, and whether the query selects that
+// function. It reads an alias or version separately, because its layers and environment
+// variables can differ from those of $LATEST.
 func (f *finder) resolve(ctx context.Context, target string) (function *Function, selected bool, err error) {
 	arn, qualifier := splitARN(target)
 	function = f.functions[arn]
@@ -150,7 +152,7 @@ func (f *finder) resolve(ctx context.Context, target string) (function *Function
 		if _, cached := f.functions[target]; !cached {
 			f.functions[target], _, err = f.readFunction(ctx, function.Name, &qualifier)
 			if published := f.functions[target]; published != nil && function.Adopted && !published.Adopted {
-				function.reject("alias", "the triggers of "+published.Target()+" run unlocked, because that version is not adopted: publish a new version and point them to it")
+				function.reject("alias", "the triggers of "+published.Target()+" run without the lock, because that version is not set up for solotick: publish a new version and point the triggers to it")
 			}
 		}
 		function = f.functions[target]
@@ -158,8 +160,9 @@ func (f *finder) resolve(ctx context.Context, target string) (function *Function
 	return function, function != nil && (function.Adopted || function.Incomplete || f.Candidates), err
 }
 
-// listRules reads every scheduled rule, because a search by target misses aliases. Only the
-// default bus has scheduled rules.
+// listRules reads every scheduled rule on the default event bus, the only bus that can have
+// them. It does not use ListRuleNamesByTarget, which would miss rules that target a function's
+// alias.
 func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	var rules []ruletypes.Rule
 	for in := (&eventbridge.ListRulesInput{Limit: aws.Int32(pageSize)}); ; {
@@ -213,7 +216,8 @@ func (f *finder) listSchedules(ctx context.Context) (all []schedulertypes.Schedu
 	return all, nil
 }
 
-// readSchedules reads only the schedules of selected functions. An account can have thousands.
+// readSchedules calls GetSchedule only for the schedules that target a selected function,
+// because an account can have thousands of schedules.
 func (f *finder) readSchedules(ctx context.Context, all []schedulertypes.ScheduleSummary) ([]Trigger, error) {
 	var selected []schedulertypes.ScheduleSummary
 	for _, s := range all {
@@ -233,7 +237,7 @@ func (f *finder) readSchedule(ctx context.Context, summary schedulertypes.Schedu
 	if _, deleted := errors.AsType[*schedulertypes.ResourceNotFoundException](err); deleted {
 		return nil, nil
 	}
-	if isKeyError(err) { // one team's key must not stop discovery for the whole account
+	if isKeyError(err) { // one inaccessible KMS key must not fail discovery for the whole account
 		return []Trigger{{Source: trigger.Source{ARN: aws.ToString(summary.Arn)}, target: aws.ToString(summary.Target.Arn), encrypted: true}}, nil
 	}
 	if err != nil {
@@ -254,7 +258,8 @@ func (f *finder) readSchedule(ctx context.Context, summary schedulertypes.Schedu
 	return []Trigger{t}, nil
 }
 
-// isKeyError reports whether KMS denied a request. Only the message reveals this.
+// isKeyError reports whether a request failed because KMS denied access to a key. It checks
+// the error message, because the error code does not identify KMS.
 func isKeyError(err error) bool {
 	api, ok := errors.AsType[smithy.APIError](err)
 	return ok && slices.Contains([]string{"AccessDeniedException", "ValidationException"}, api.ErrorCode()) &&

@@ -82,7 +82,7 @@ func TestJobs(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got:\n%s", strings.Join(got, "\n"))
 	}
-	// $LATEST is adopted, but the scheduled alias is not.
+	// $LATEST is set up for solotick, but the schedule targets an alias that is not.
 	if f := find(t, a, discovery.Query{Names: []string{"unpublished"}}); len(f) != 1 || len(f[0].Problems()) != 1 || f[0].Problems()[0].Code != "alias" {
 		t.Errorf("an unprotected alias is not reported: %+v", f)
 	}
@@ -155,7 +155,7 @@ func TestProblems(t *testing.T) {
 
 func TestFindStaysWithinDefaultQuotas(t *testing.T) {
 	a := accounttest.Large()
-	a.Latency, a.Quota = 0, map[string]int{"lambda": 8, "events": 26, "scheduler": 26} // about half
+	a.Latency, a.Quota = 0, map[string]int{"lambda": 8, "events": 26, "scheduler": 26} // about half of AWS's default quotas
 	if n := len(find(t, a, discovery.Query{})); n != 200 || a.Throttled != 0 || a.Calls["GetSchedule"] != 100 {
 		t.Errorf("%d functions, %d throttled, calls %v", n, a.Throttled, a.Calls)
 	}

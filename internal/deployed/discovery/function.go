@@ -34,12 +34,12 @@ type Function struct {
 	Config    trigger.Config
 	Triggers  []Trigger
 
-	Adopted    bool // it is configured to take locks in the installation's table
-	Incomplete bool // it has the layer but does not start the wrapper
-	Managed    bool // it belongs to a solotick stack, or uses another lock table
+	Adopted    bool // the function takes locks in the table that `solotick install` created
+	Incomplete bool // the function has the solotick layer but does not start the wrapper
+	Managed    bool // the function belongs to a solotick stack or uses another lock table
 
 	problems  []Problem
-	encrypted bool // it has a schedule that cannot be read
+	encrypted bool // one of the function's schedules cannot be decrypted
 }
 
 // Trigger is a recurring rule or schedule.
@@ -50,17 +50,18 @@ type Trigger struct {
 	Disabled           bool          // also set outside the schedule's start and end dates
 
 	target    string // function ARN, with any qualifier
-	encrypted bool   // only ARN and target are known
+	encrypted bool   // the schedule cannot be decrypted, so only ARN and target are set
 }
 
-// Problem prevents or weakens the protection of a function. Its JSON field names are stable.
+// Problem describes a setting that prevents or weakens locking for a function. Its JSON field
+// names are stable.
 type Problem struct {
 	Code    string `json:"code"`
 	Text    string `json:"text"`
 	Warning bool   `json:"warning,omitempty"` // the function may work anyway
 }
 
-// Target returns the name that invokes the function.
+// Target returns the name to pass to Lambda's Invoke: NAME or NAME:QUALIFIER.
 func (f *Function) Target() string { return strings.TrimSuffix(f.Name+":"+f.Qualifier, ":") }
 
 // Lock returns the name of the lock for a [trigger.Event.Trigger].
@@ -136,7 +137,7 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 		f.reject("timeout", short.Error())
 	}
 	manual := f.reject
-	if f.Adopted { // its code may already start the wrapper
+	if f.Adopted { // only warn, because the image or bootstrap may already start the wrapper
 		manual = f.warn
 	}
 	switch {
@@ -155,7 +156,7 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 		f.warn("runtime", "on Lambda Managed Instances, the wrapper supports only one event at a time per environment")
 	}
 	if c.VpcConfig != nil && len(c.VpcConfig.SubnetIds) > 0 {
-		f.warn("vpc", "it runs in a VPC: it needs a route to DynamoDB, and to EventBridge for the history")
+		f.warn("vpc", "it runs in a VPC: make sure that it can reach DynamoDB (for the lock) and EventBridge (for the run history)")
 	}
 }
 
@@ -167,8 +168,9 @@ func (f *Function) warn(code, text string) {
 	f.problems = append(f.problems, Problem{Code: code, Text: text, Warning: true})
 }
 
-// Problems returns the obstacles in the function's configuration and triggers. A problem's text
-// can quote an invalid solotick setting, so the observer must not log it.
+// Problems returns everything in the function's configuration and triggers that prevents or
+// weakens locking. The observer must not log a problem's text, which can quote the value of a
+// solotick environment variable.
 func (f *Function) Problems() []Problem {
 	if f.Managed {
 		return nil

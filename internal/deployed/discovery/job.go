@@ -12,19 +12,22 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// lambdaRetries is Lambda's default and maximum number of retries. If a function has fewer,
-// its overdue alert is only delayed.
+// lambdaRetries is Lambda's default and maximum number of asynchronous retries. Discovery
+// assumes this number for every function. If a function has fewer retries, its overdue alert
+// merely arrives later than necessary.
 const lambdaRetries = 2
 
-// Job is one lock of an adopted function.
+// Job is a job of an adopted function. A function has one job for each lock that its triggers
+// take.
 type Job struct {
-	// Name is the function's name. If the function has several jobs, it also has the suffix of
-	// the lock, as in "report#rule/nightly".
+	// Name is the function's name. If the function has several jobs, Name also includes the
+	// suffix of the job's lock name, as in "report#rule/nightly".
 	Name     string
-	Spec     job.Spec // Spec.Name is the lock
+	Spec     job.Spec // Spec.Name is the name of the job's lock
 	Function *Function
-	// Trigger and Guarantee are zero if no trigger takes a lock. If several triggers share the
-	// lock, Trigger is the first that is enabled.
+	// Trigger is the rule or schedule that invokes the job. If several share the job's lock, it
+	// is the first enabled one. Trigger and Guarantee are zero if no rule or schedule takes a
+	// lock.
 	Trigger   Trigger
 	Guarantee trigger.Guarantee
 }
@@ -50,7 +53,7 @@ func Jobs(functions []*Function) []Job {
 		}
 	}
 	for _, f := range functions {
-		if f.Adopted && count[f.Name] == 0 { // another service may send it ticks
+		if f.Adopted && count[f.Name] == 0 { // even without a schedule, another service may invoke it with ticks
 			add(f, Trigger{}, trigger.Event{})
 		}
 	}
@@ -65,7 +68,7 @@ func Jobs(functions []*Function) []Job {
 
 func newJob(f *Function, t Trigger, event trigger.Event) Job {
 	lock := f.Lock(event.Trigger)
-	spec, _ := f.Config.Spec(lock, f.Timeout) // Problems reports a short timeout
+	spec, _ := f.Config.Spec(lock, f.Timeout) // Function.Problems reports a timeout that is too short
 	spec.Name, spec.Timeout, spec.Retries = lock, f.Timeout, lambdaRetries
 	spec.Schedule, spec.TimeZone = "", ""
 	if _, err := schedule.Parse(t.Schedule, t.TimeZone); err == nil {
@@ -82,14 +85,16 @@ func (j Job) fullName() string {
 	return j.Function.Name + cmp.Or(suffix, "#tick")
 }
 
-// Matches reports whether name selects the job, its lock, its trigger, its alias or its whole function.
+// Matches reports whether name refers to the job. The name can be the job's full name, its
+// lock name, FUNCTION#TRIGGER, FUNCTION:ALIAS, or the function's name or ARN.
 func (j Job) Matches(name string) bool {
 	f := j.Function
 	return slices.Contains([]string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}, name) ||
 		j.Trigger.ARN != "" && name == f.Target()+"#"+j.Trigger.Name()
 }
 
-// FunctionName returns the function in a name that [Job.Matches] accepts.
+// FunctionName extracts the Lambda function's name from a job name, lock name or ARN. For
+// example, it returns "report" for "report#rule/nightly".
 func FunctionName(name string) string {
 	name, _, _ = strings.Cut(name, "#")
 	if _, rest, ok := strings.Cut(name, ":function:"); ok {
@@ -105,7 +110,7 @@ func (j Job) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
 // Payload returns the event that the job's trigger would send for a tick.
 func (j Job) Payload(tick events.Tick) ([]byte, error) {
 	if j.Trigger.ARN == "" {
-		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so its event is unknown: see `solotick scan %s`", j.Name, j.Function.Name)
+		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so solotick does not know which event to send: see `solotick scan %s`", j.Name, j.Function.Name)
 	}
 	return j.Function.Config.Payload(j.Trigger.Source, tick)
 }

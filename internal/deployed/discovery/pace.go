@@ -14,7 +14,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// Discovery uses at most half of each default quota, because deployments share the quotas.
+// Discovery limits its request rates to half of AWS's default API quotas, to leave capacity
+// for deployments in the same account.
 const (
 	lambdaRate = 7  // requests per second; the quota is 15
 	eventsRate = 25 // requests per second; the quota is 50

@@ -17,23 +17,27 @@ const (
 
 // The observer's environment variables.
 const (
-	// LayerVariable enables discovery. Its value is the layer's ARN without a version.
+	// LayerVariable makes the observer search the account for functions that use the solotick
+	// layer. Its value is the layer's ARN without a version.
 	LayerVariable = "SOLOTICK_DISCOVER_LAYER"
 	// TopicVariable enables alerts. Its value is the ARN of an SNS topic.
 	TopicVariable = "SOLOTICK_ALERT_TOPIC"
-	// CommandVariable is the command prefix in alerts, such as "solotick --stack shop".
+	// CommandVariable holds the prefix of the commands that alerts suggest, such as "solotick
+	// --stack shop".
 	CommandVariable = "SOLOTICK_COMMAND"
 )
 
 // Policy returns the name of the managed policy. IAM is global, so the name includes the Region.
 func Policy(region string) string { return Name + "-" + region }
 
-// ProbeVariable makes the observer's executable test its own permissions instead of monitoring
-// jobs. Its value is the name of a temporary table.
+// ProbeVariable names the environment variable that turns the observer's executable into a
+// probe, which tests its own IAM permissions instead of monitoring jobs. The value is the name
+// of a temporary table.
 const ProbeVariable = "SOLOTICK_PROBE_TABLE"
 
-// Probe is the probe function's result for one partition key. The function takes a JSON array
-// of keys and returns one Probe for each.
+// Probe lists the DynamoDB actions that the probe function (see [ProbeVariable]) could perform
+// on one partition key. The function takes a JSON array of keys and returns one Probe for
+// each.
 type Probe struct {
 	Allowed []string `json:"allowed"` // IAM actions
 	Denied  []string `json:"denied"`

@@ -24,8 +24,9 @@ const (
 	FunctionOutput = "FunctionArn" // only the probe stack has this output
 )
 
-// Placeholders that the CLI replaces in the templates. They are not parameters, because a
-// pipeline's stack update would keep their previous values.
+// The CLI replaces these placeholders in the CloudFormation templates. Template parameters
+// would not work, because a deployment pipeline keeps a parameter's previous value when it
+// updates the stack.
 const (
 	LayerKey    = "@LAYER_KEY@"
 	ObserverKey = "@OBSERVER_KEY@"

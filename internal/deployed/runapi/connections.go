@@ -47,5 +47,6 @@ func (l *connectionLimit) track(_ net.Conn, state http.ConnState) {
 	}
 }
 
-// crowded reports whether a connection should be closed after its response.
+// crowded reports whether so many connections are open that the server should close each one
+// after responding.
 func (l *connectionLimit) crowded() bool { return l != nil && len(l.open) > cap(l.open)/2 }

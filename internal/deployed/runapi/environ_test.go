@@ -17,7 +17,7 @@ func TestEnviron(t *testing.T) {
 	}
 }
 
-// A proxy cannot reach the run API on loopback.
+// NO_PROXY must include 127.0.0.1, because a remote HTTP proxy cannot reach the run API there.
 func TestNoProxyIncludesLoopback(t *testing.T) {
 	for name, c := range map[string]struct {
 		env  map[string]string

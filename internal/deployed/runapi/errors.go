@@ -29,7 +29,7 @@ type apiError struct {
 	CancellationReasons []reason        `json:",omitempty"`
 
 	ours     bool   // the error comes from solotick, not DynamoDB
-	status   int    // 0: 400
+	status   int    // HTTP status; zero means 400
 	unfenced string // the entry in [unfenceable] that would allow the write
 }
 

@@ -15,8 +15,9 @@ import (
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
-// unfenceable lists the parameters and operations that a transaction does not support.
-// "Region" means a cross-Region write. Each is rejected unless [Config.Unfenced] lists it.
+// unfenceable lists the parameters and operations that cannot be fenced, because the fence
+// sends each write as a transaction. "Region" means a cross-Region write. The server rejects
+// each of them unless [Config.Unfenced] lists it.
 const unfenceable = `ReturnValues Expected AttributeUpdates ConditionalOperator UpdateExpression Region
 	ExecuteStatement BatchExecuteStatement ExecuteTransaction StartBulkPutItems CancelBulkOperation
 	CreateBackup CreateGlobalTable CreateTable DeleteBackup DeleteResourcePolicy DeleteTable
@@ -98,7 +99,7 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	defer context.AfterFunc(run.ctx, cancel)() // the run cannot end until this request does
+	defer context.AfterFunc(run.ctx, cancel)() // cancel the request when the run ends, because the run waits for it
 	return s.upstream.forward(w, r.WithContext(ctx), body)
 }
 
@@ -158,7 +159,7 @@ type singleWrite struct {
 	ignored
 
 	ReturnValues types.ReturnValue
-	// Legacy parameters.
+	// These legacy parameters cannot be fenced, because transactions do not accept them.
 	Expected, AttributeUpdates, ConditionalOperator json.RawMessage
 }
 

@@ -98,7 +98,7 @@ func TestFenceRejectsWriteAfterTakeover(t *testing.T) {
 	}
 }
 
-// Reads still succeed before and after a run.
+// Before and after a run, writes must fail but reads must succeed.
 func TestFenceRejectsWriteOutsideRun(t *testing.T) {
 	w := newFixture(t)
 	outside := func() {
@@ -135,7 +135,7 @@ func TestBatchUsesOneTransaction(t *testing.T) {
 			if err != nil || out.UnprocessedItems == nil || len(out.UnprocessedItems) != 0 {
 				t.Errorf("%d items of %d bytes: %v, %v", c.items, c.size, out, err)
 			}
-			sent := slices.DeleteFunc(w.db.Requests(), func(r locktest.Request) bool { return r.Operation == "UpdateItem" }) // renewals
+			sent := slices.DeleteFunc(w.db.Requests(), func(r locktest.Request) bool { return r.Operation == "UpdateItem" }) // ignore lease renewals
 			if len(sent) != c.transactions {
 				t.Errorf("%d items of %d bytes were sent as %v", c.items, c.size, sent)
 			}
@@ -149,8 +149,8 @@ func TestBatchUsesOneTransaction(t *testing.T) {
 	})
 }
 
-// The error names the setting that allows the write. With that setting, the write is
-// forwarded.
+// The error for a write that cannot be fenced must name the SOLOTICK_FENCE value that allows
+// it. With that value, the server must forward the write.
 func TestUnfenceableWriteRequiresOptIn(t *testing.T) {
 	u := add("a").Update
 	old := map[string]types.AttributeValueUpdate{"n": {Action: types.AttributeActionPut, Value: &types.AttributeValueMemberN{Value: "2"}}}
@@ -202,7 +202,8 @@ func TestUnfenceableWriteRequiresOptIn(t *testing.T) {
 				switch {
 				case !exempt && (code(err) != "NotFenced" || !strings.Contains(err.Error(), "SOLOTICK_FENCE=dynamodb,"+name)):
 					t.Errorf("%s: %v", name, err)
-				// The emulator itself rejects legacy parameters.
+				// An exempt write reaches the DynamoDB emulator, which may reject it as a legacy
+				// parameter or an unknown operation. Any other error fails the test.
 				case exempt && code(err) != "" && (code(err) == "NotFenced" || !strings.Contains(err.Error(), "legacy") && code(err) != "UnknownOperationException"):
 					t.Errorf("%s listed in Unfenced: %v", name, err)
 				}

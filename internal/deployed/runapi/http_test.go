@@ -60,7 +60,8 @@ func TestGetRun(t *testing.T) {
 			if since, ok := got["since"]; !ok || since != nil {
 				t.Error(text)
 			}
-			// The returned check must work in a transaction sent directly to DynamoDB.
+			// The lease condition check from GET /run must work in a transaction sent directly to
+			// DynamoDB.
 			held, err := json.Marshal(got["held"])
 			if err != nil {
 				t.Error(err)
@@ -219,8 +220,8 @@ func TestOldTokensAreEvicted(t *testing.T) {
 	}
 }
 
-// Requests in flight get a grace period when the handler returns. They cannot block the run
-// for longer.
+// When the handler returns, requests in flight get a grace period to finish. After that, they
+// must not delay the end of the run.
 func TestEndDrainsRequests(t *testing.T) {
 	for name, c := range map[string]struct {
 		wait    time.Duration
@@ -274,7 +275,8 @@ func TestReadIsRetriedAfterNetworkError(t *testing.T) {
 	}
 }
 
-// A cursor in a yield would be lost, so the request must fail and leave the run open.
+// /yield does not store a cursor. A request that includes one must fail without yielding, so
+// that the cursor is not silently lost.
 func TestYieldRejectsCursor(t *testing.T) {
 	w := newFixture(t)
 	res, err := w.run(noon, func(*singleton.Run) error {

@@ -20,7 +20,7 @@ type runInfo struct {
 	Since      *time.Time `json:"since"`
 	Cursor     *string    `json:"cursor"`
 	CursorTick *time.Time `json:"cursor_tick"`
-	Attempt    int        `json:"attempt"` // 0: unknown
+	Attempt    int        `json:"attempt"` // zero if unknown
 	Token      int64      `json:"token"`
 	Partition  int        `json:"partition"`
 	Partitions int        `json:"partitions"`
@@ -77,8 +77,9 @@ func (s *activeRun) serve(operation, cursor string, body []byte) (any, error) {
 	}
 }
 
-// transact performs a fenced commit, checkpoint or TransactWriteItems call. It continues if
-// the client disconnects, because an SDK will retry with the same token.
+// transact performs a fenced commit, checkpoint or TransactWriteItems call. The transaction
+// continues if the client disconnects, so that the SDK's retry with the same
+// ClientRequestToken can receive the result.
 func (s *activeRun) transact(operation, cursor string, body []byte) error {
 	var in writes
 	if err := decode(body, &in); err != nil {
@@ -120,7 +121,8 @@ func (s *activeRun) yield(cursor string, body []byte) error {
 	return nil
 }
 
-// count adds to the run's counts.
+// count handles POST /count. It adds the numbers in the body, such as {"orders": 7}, to the
+// counters in the run's result.
 func (s *activeRun) count(body []byte) error {
 	var counts map[string]int
 	if err := decode(body, &counts); err != nil {
@@ -158,7 +160,8 @@ func decode(body []byte, into any) error {
 const (
 	// tokenLife is how long DynamoDB remembers a request token.
 	tokenLife = 10 * time.Minute
-	// maxTokens limits the stored tokens. The oldest are evicted first.
+	// maxTokens is the maximum number of request tokens that a run remembers. The oldest are
+	// evicted first.
 	maxTokens = 10_000
 )
 
@@ -167,18 +170,19 @@ const (
 type tokens struct {
 	mu      sync.Mutex
 	byToken map[string]*call
-	order   []string // tokens of successful calls, oldest first
+	order   []string // request tokens of successful transactions, oldest first
 }
 
-// call is one transaction.
+// call records a transaction that was sent with a ClientRequestToken, so that a retry can
+// receive the same result.
 type call struct {
 	sum    [sha256.Size]byte // hash of the request
 	result func() error      // runs the transaction once; concurrent callers wait
 	at     time.Time         // when it succeeded
 }
 
-// once calls the given function, unless a call with the same token is in flight or has
-// succeeded.
+// once runs the do function, unless a request with the same token is in flight or has
+// succeeded. In that case, it returns the earlier request's result.
 func (t *tokens) once(token string, request any, do func() error) error {
 	if token == "" {
 		return do()

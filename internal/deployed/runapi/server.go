@@ -34,13 +34,14 @@ const (
 type Config struct {
 	// Client is the lock's DynamoDB client. Forwarded requests use its endpoint and credentials.
 	Client *dynamodb.Client
-	// Fence sends every DynamoDB client of the child through the server.
+	// Fence routes all DynamoDB requests of the job's process through the server, which fences
+	// the writes.
 	Fence bool
 	// Unfenced lists the kinds of writes that are allowed without fencing. See
 	// [Config.SetFence].
 	Unfenced []string
-	// Logger records writes that the server rejects, because the child might not log them. If
-	// Logger is nil, nothing is logged.
+	// Logger records writes that the server rejects, because the job's process might not log
+	// them. If Logger is nil, nothing is logged.
 	Logger *slog.Logger
 	// MaxConnections limits open connections; further clients wait. Zero means no limit.
 	MaxConnections int
@@ -56,7 +57,7 @@ type Server struct {
 	server      *http.Server
 	serving     sync.WaitGroup
 	slots       chan struct{}    // one element for each request in flight
-	connections *connectionLimit // nil: no limit
+	connections *connectionLimit // nil if connections are unlimited
 
 	bypass    atomic.Bool
 	fenceUsed atomic.Bool
@@ -102,7 +103,7 @@ func (s *Server) Close() error {
 	return err
 }
 
-// activeRun is the run that the server is serving.
+// activeRun holds the server's state for the run in progress.
 type activeRun struct {
 	run    *singleton.Run
 	ctx    context.Context // canceled when the run ends, not when a client disconnects
@@ -189,7 +190,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request, path string, body
 		return s.dynamoDB(w, r, operation, body)
 	case "run", "commit", "checkpoint", "yield", "count":
 	default:
-		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: expected run, commit, checkpoint, yield, count, or the base URL for DynamoDB", path))
+		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: must be run, commit, checkpoint, yield, count, or the base URL for DynamoDB", path))
 	}
 	want := http.MethodPost
 	if path == "run" {
@@ -218,7 +219,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request, path string, body
 }
 
 const (
-	// variable passes the server's URL to the child.
+	// variable names the environment variable that gives the server's URL to the job's process.
 	variable = "SOLOTICK_RUN"
 	// FenceVariable names the environment variable that [Config.SetFence] parses.
 	FenceVariable = "SOLOTICK_FENCE"
@@ -231,8 +232,8 @@ const (
 // Variable returns the environment entry with the server's URL, which is unique to this server.
 func (s *Server) Variable() string { return variable + "=" + s.url }
 
-// Environ returns the child's additional environment variables. Append them to the inherited
-// environment so that they take precedence.
+// Environ returns the environment variables that connect the job's process to this server.
+// Append them to the inherited environment so that they take precedence.
 func (s *Server) Environ() []string {
 	env := []string{s.Variable()}
 	if s.cfg.Fence {
@@ -258,11 +259,11 @@ func noProxy(getenv func(string) string) (env []string) {
 	return env
 }
 
-// checkEndpoints returns an error if the child's SDK is configured to ignore the fence's
-// endpoint.
+// checkEndpoints returns an error if the fence is on but the environment tells AWS SDKs to
+// ignore custom endpoints. The job's writes would then bypass the fence.
 func (c *Config) checkEndpoints() error {
 	if set := os.Getenv(ignoresEndpoints); c.Fence && strings.EqualFold(set, "true") {
-		return fmt.Errorf("%s is %q, so the AWS SDK would bypass %s: unset one of these variables", ignoresEndpoints, set, FenceVariable)
+		return fmt.Errorf("%s is %q, so the AWS SDK would bypass the fence that %s enables: unset one of these variables", ignoresEndpoints, set, FenceVariable)
 	}
 	return nil
 }
@@ -285,7 +286,7 @@ func (c *Config) SetFence(value string) error {
 			continue
 		}
 		if !slices.Contains(strings.Fields(unfenceable), name) {
-			return fmt.Errorf("unknown fence exemption %q: expected any of %s", name, strings.Join(strings.Fields(unfenceable), ", "))
+			return fmt.Errorf("unknown fence exemption %q: must be one of %s", name, strings.Join(strings.Fields(unfenceable), ", "))
 		}
 		c.Unfenced = append(c.Unfenced, name)
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// action holds the parameters of every kind of transaction action. copyTo rejects parameters
-// that do not apply to the kind.
+// action holds the parameters of a Put, Update, Delete or ConditionCheck in a transaction.
+// copyTo rejects parameters that are invalid for the particular action.
 type action struct {
 	TableName                           *string
 	Item                                dynamojson.Item                           `json:",omitempty"`
@@ -115,7 +115,8 @@ func newTransaction(run *singleton.Run, sent []transactItem) (*transaction, erro
 	return t, nil
 }
 
-// error adjusts the cancellation reasons in err to match the actions that the client sent.
+// error rewrites the cancellation reasons in err so that they line up with the actions that
+// the client sent. The actual transaction differs, because the run adds its own lease check.
 func (t *transaction) error(err error) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok || len(cancelled.CancellationReasons) != len(t.items)+1 || errors.Is(err, errLost) {

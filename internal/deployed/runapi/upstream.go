@@ -95,7 +95,7 @@ func networkError(err error) *apiError {
 
 // signature holds a request's credential scope and signing time.
 type signature struct {
-	key, region, service string // "": not signed
+	key, region, service string // empty if the request is not signed
 	time                 time.Time
 }
 
@@ -121,9 +121,13 @@ func signatureOf(r *http.Request) signature {
 
 const target = "DynamoDB_20120810."
 
-// operation returns the request's DynamoDB operation, or "" for plain HTTP. It rejects
-// requests for another service or account, even during a bypass. The client's signature is valid
-// only for this server's host and path, and signing again would change the caller's identity.
+// operation returns the request's DynamoDB operation, or "" if the request is not from an AWS
+// SDK.
+//
+// It rejects requests for another service or account, even while [Server.Bypass] is on. The
+// server cannot forward such a request unchanged, because the signature covers this server's
+// host and path. Signing it again would send it with the run's credentials instead of the
+// client's.
 func (s *Server) operation(r *http.Request) (string, error) {
 	full, signed := r.Header.Get("X-Amz-Target"), signatureOf(r)
 	operation, ours := strings.CutPrefix(full, target)
@@ -132,7 +136,7 @@ func (s *Server) operation(r *http.Request) (string, error) {
 		service, _, _ = strings.Cut(full, ".")
 	}
 	if full != "" && !ours || service != "" && service != "dynamodb" {
-		return "", reject("UnknownOperationException", fmt.Sprintf("the request is for %s, but this endpoint serves only DynamoDB: give that client a separate endpoint", service))
+		return "", reject("UnknownOperationException", fmt.Sprintf("the request is for %s, but this endpoint serves only DynamoDB: configure a separate endpoint for the SDK client that sent the request", service))
 	}
 	if signed.key == "" {
 		return operation, nil
@@ -142,13 +146,14 @@ func (s *Server) operation(r *http.Request) (string, error) {
 		return "", fmt.Errorf("no credentials for DynamoDB: %w", err)
 	}
 	if !sameIdentity(signed.key, own) {
-		return "", reject("UnrecognizedClientException", fmt.Sprintf("access key %s belongs to a different role or account than the run's key %s: give that client a Regional endpoint, such as https://dynamodb.%s.amazonaws.com",
+		return "", reject("UnrecognizedClientException", fmt.Sprintf("access key %s belongs to a different role or account than the run's key %s: configure the SDK client that uses the other key with a Regional endpoint, such as https://dynamodb.%s.amazonaws.com",
 			signed.key, own.AccessKeyID, s.upstream.Region))
 	}
 	return operation, nil
 }
 
-// otherRegion returns the request's Region if it differs from the lock's Region. A custom
+// otherRegion returns the request's Region if it differs from the lock's Region, and ""
+// otherwise. With a custom endpoint, such as an emulator, it always returns "", because that
 // endpoint serves all Regions.
 func (s *Server) otherRegion(r *http.Request) string {
 	region := signatureOf(r).region

@@ -24,7 +24,7 @@ func (w *recordingDB) Do(r *http.Request) (*http.Response, error) {
 	return w.DB.Do(r)
 }
 
-// A read keeps its destination but is signed with the run's credentials.
+// A forwarded read must keep its destination, but be signed with the run's credentials.
 func TestForwardSignsRequestAgain(t *testing.T) {
 	db := &recordingDB{}
 	w := newFixture(t, func(c *Config) {

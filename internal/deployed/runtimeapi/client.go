@@ -47,7 +47,7 @@ type Invocation struct {
 
 // Failure is an error in the Runtime API's format.
 type Failure struct {
-	Type   string // if empty, the type in Report applies
+	Type   string // overrides the errorType in Report, unless empty
 	Report []byte // JSON with errorMessage, errorType and a runtime-specific stack trace
 
 	cause string // the runtime's X-Ray error cause
@@ -198,6 +198,6 @@ func read(body io.Reader, length int64) ([]byte, error) {
 func (c *Client) passthrough() http.Handler {
 	return &httputil.ReverseProxy{Transport: c.transport, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: c.address})
-		r.Out.Trailer = r.In.Trailer // a stream's error arrives after the request was cloned
+		r.Out.Trailer = r.In.Trailer // share the map: a streamed response adds error trailers later
 	}}
 }

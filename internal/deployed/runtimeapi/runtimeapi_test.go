@@ -59,7 +59,7 @@ func open(t *testing.T) (s *service, client *runtimeapi.Client, server *runtimea
 	return s, client, server, runtime.URL + "/2018-06-01/runtime/"
 }
 
-// send makes a request as the runtime.
+// send sends a Runtime API request, as a function's runtime would.
 func send(ctx context.Context, t *testing.T, method, url, body string, change func(*http.Request)) (*http.Response, string, error) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
@@ -210,7 +210,7 @@ func TestForwardStreamsBodyHeadersAndTrailers(t *testing.T) {
 	received := make(chan string, 1)
 	lambda := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		first, _ := io.ReadAll(io.LimitReader(r.Body, 5))
-		_ = stream.Close() // the response ends only after Lambda has seen its start
+		_ = stream.Close() // close only now, to prove that the first bytes were not buffered
 		_, _ = io.Copy(io.Discard, r.Body)
 		received <- fmt.Sprintf("%s %s %s", r.Header.Get(mode), first, r.Trailer.Get(failure))
 	}))

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// MaxResponse is the size in bytes of the largest response that is embedded in a run's
-	// result. Each copy costs memory that the function may not have.
+	// MaxResponse is the size in bytes of the largest handler response that the wrapper includes
+	// in a run's result. The limit is low because encoding the result copies the response, which
+	// uses the function's memory.
 	MaxResponse = 100_000
 	// MaxPayload is Lambda's limit for a buffered response, in bytes.
 	MaxPayload = 6<<20 + 100
@@ -50,8 +51,9 @@ type task struct {
 	direct bool // the response goes straight to Lambda
 }
 
-// NewServer returns a Server that forwards unrelated requests to Lambda. The limit is the size
-// in bytes of the largest response that Invoke keeps.
+// NewServer returns a Server. The Server forwards requests that are not part of an invocation,
+// such as extension calls, to Lambda. The limit is the size in bytes of the largest response
+// body that Invoke returns.
 func NewServer(lambda *Client, limit int64) *Server {
 	return &Server{lambda: lambda, limit: limit, passthrough: lambda.passthrough(), tasks: make(chan *task)}
 }
@@ -107,7 +109,8 @@ func (s *Server) setCurrent(t *task) {
 	s.current = t
 }
 
-// finish removes the task with this ID, so that it accepts only one response.
+// finish removes and returns the current task if it has the given request ID and mode.
+// Otherwise it returns nil. Removing the task prevents a second response to the same event.
 func (s *Server) finish(id string, direct bool) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,7 +155,7 @@ func (s *Server) next(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set(deadline, strconv.FormatInt(t.until.UnixMilli(), 10))
 	h.Set("Content-Length", strconv.Itoa(len(t.Event)))
-	_, _ = w.Write(t.Event) // a runtime exit is detected separately
+	_, _ = w.Write(t.Event) // a write fails if the runtime exited, which the wrapper detects itself
 }
 
 func (s *Server) handleResult(w http.ResponseWriter, r *http.Request, id string) {

@@ -20,20 +20,24 @@ import (
 )
 
 const (
-	// InputsVariable lists the constant inputs that take a lock, as a JSON array.
+	// InputsVariable names the environment variable with a JSON array of constant rule or
+	// schedule inputs. An event that matches one of these inputs runs under a lock.
 	InputsVariable = "SOLOTICK_INPUTS"
-	// NameVariable replaces the function's ARN in lock names.
+	// NameVariable names the environment variable whose value replaces the function's ARN in
+	// lock names.
 	NameVariable = "SOLOTICK_LOCK_NAME"
-	// PrimaryVariable names an [Event.Trigger] whose lock name has no trigger suffix. The local
-	// runner sets it, so that a job and its lock have the same name.
+	// PrimaryVariable names the environment variable that selects one [Event.Trigger]. That
+	// trigger's lock name omits the usual #TRIGGER suffix. `solotick up` sets the variable, so
+	// that a job and its lock have the same name.
 	PrimaryVariable = "SOLOTICK_LOCK_TRIGGER"
-	// LocalAlias is appended to the function name of an adopted job in the local stack.
-	// `solotick run` sends a tick and expects a run result. The alias converts the tick to the
-	// function's own event, and the function's response to a run result.
+	// LocalAlias is a Lambda alias that `solotick up` provides for each adopted function.
+	// `solotick run` sends a tick and expects a run result, but an adopted function has its own
+	// event and response formats. An invocation through this alias converts in both directions.
 	LocalAlias = ":tick"
 	// DefaultResource is the name of the lock table and the event bus if no table is configured.
 	DefaultResource = "solotick"
-	// NotRun is the prefix of the cause in the error that reports a dropped tick.
+	// NotRun precedes the reason in the error for a tick that was dropped without calling the
+	// handler.
 	NotRun = "the handler did not run: "
 
 	// initAllowance is the time that [Config.MinTimeout] allows for initialization. After a
@@ -42,11 +46,12 @@ const (
 	initAllowance = 2 * time.Second
 )
 
-// ErrNoContinuations reports settings that require continuations, when no observer is set up
-// to invoke the function again.
+// ErrNoContinuations means that the settings include FinishWithin or Partitions, but no
+// observer function is deployed to resume unfinished ticks.
 var ErrNoContinuations = errors.New("finishWithin and partitions require the CDK construct, whose observer invokes the function again: remove them, or deploy the function with cdk.NewSingletonJob")
 
-// Config is the wrapper's configuration. The zero value is an adopted function with no variables.
+// Config is the wrapper's configuration. The zero value describes an adopted function that
+// sets none of solotick's environment variables.
 type Config struct {
 	// Settings is the content of SOLOTICK_SPEC, without defaults.
 	Settings job.Spec
@@ -66,7 +71,7 @@ func Load(getenv func(string) string) (Config, error) {
 			return c, err
 		}
 		if err := c.validateSettings(); err != nil {
-			return c, fmt.Errorf("%s is %q: %w", describe.Spec, text, err)
+			return c, fmt.Errorf("invalid %s %q: %w", describe.Spec, text, err)
 		}
 	}
 	inputs := getenv(InputsVariable)
@@ -91,7 +96,7 @@ func Load(getenv func(string) string) (Config, error) {
 func (c Config) validateSettings() error {
 	s := c.Settings
 	if s.Policy == job.Queue {
-		return errors.New(`the policy "queue" is not supported, because a queued tick has no event: choose "wait"`)
+		return errors.New(`the policy "queue" is not supported, because solotick does not store a queued tick's event for the handler: choose "wait"`)
 	}
 	if c.Adopted() && (s.FinishWithin != 0 || s.Partitions != 0) {
 		return ErrNoContinuations
@@ -102,15 +107,18 @@ func (c Config) validateSettings() error {
 	return s.Validate()
 }
 
-// Adopted reports whether the function keeps its own triggers. If not, every event is a run of
-// the job in Settings, and the other methods do not apply.
+// Adopted reports whether the function keeps its own triggers, which is the case unless
+// SOLOTICK_SPEC names a job. If it names a job, every event is a run of that job, and Config's
+// other methods do not apply.
 func (c Config) Adopted() bool { return c.Settings.Name == "" }
 
-// Skips reports whether the user chose a policy under which a skipped tick is not an error.
+// Skips reports whether the user chose an overlap policy other than "wait". With such a
+// policy, the wrapper does not report a skipped tick as an error.
 func (c Config) Skips() bool { return cmp.Or(c.Settings.Policy, job.Wait) != job.Wait }
 
 // LockName returns FUNCTION[#alias/ALIAS][#TRIGGER] for an invoked ARN and an [Event.Trigger].
-// FUNCTION is Name or the unqualified ARN. Versions share a lock, so that it survives a deploy.
+// FUNCTION is c.Name if set, and otherwise the unqualified ARN. All versions of a function
+// share a lock, so that a deployment does not change the lock's name.
 func (c Config) LockName(invokedARN, trigger string) string {
 	const unqualified = 7 // arn:partition:lambda:region:account:function:name
 	parts := strings.Split(invokedARN, ":")
@@ -160,13 +168,13 @@ func (c Config) Spec(lock string, timeout time.Duration) (job.Spec, error) {
 // time by up to initTime; see package coldstart.
 func (c Config) SpecWithin(lock string, left, initTime time.Duration) (job.Spec, error) {
 	s := c.derive(min(left.Round(time.Second), job.MaxTimeout))
-	if c.Settings.WorkTime == 0 { // wait long enough for a holder that had the whole timeout
+	if c.Settings.WorkTime == 0 { // leave time to outlast the longer lease of a holder with no init delay
 		takeover := c.derive((left + initTime).Round(time.Second)).Lease + job.MinMargin
 		s.WorkTime = max(min(s.WorkTime, s.Timeout-s.Reserve-takeover), job.MinWork)
 	}
 	s, shortened := coldstart.Fit(s, left, initTime)
 	if shortened {
-		s.Timeout = 0 // the settings fit the exact time, not the rounded one
+		s.Timeout = 0 // Fit used the exact remaining time, which s.Timeout only approximates
 	} else if !fits(s) {
 		return job.Spec{}, c.tooShort(s.Timeout, initTime.Round(time.Second))
 	}
@@ -188,7 +196,8 @@ func (c Config) derive(timeout time.Duration) job.Spec {
 	s.Policy = cmp.Or(s.Policy, job.Wait)
 	s.Lease = cmp.Or(s.Lease, min(max((timeout/3).Truncate(time.Second), job.MinLease), job.DefaultLease))
 	s.Reserve = cmp.Or(s.Reserve, min(max((timeout/15).Truncate(time.Millisecond), time.Second), job.DefaultReserve))
-	// Failing a tick before it starts is safer than killing a handler that waited too long.
+	// By default, keep up to half of the timeout for the handler. A run that waits too long for
+	// the lock then fails before the handler starts, instead of being killed midway.
 	s.WorkTime = cmp.Or(s.WorkTime, max(min(timeout/2, timeout-s.Overhead()).Truncate(time.Second), job.MinWork))
 	return s
 }

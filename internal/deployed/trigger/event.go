@@ -23,10 +23,11 @@ type Guarantee string
 const (
 	Unlocked    Guarantee = "unlocked"      // the event passes through without the lock or the fence
 	OneAtATime  Guarantee = "one at a time" // runs do not overlap, but a repeated event runs again
-	OncePerTick Guarantee = "once per tick" // in addition, a completed tick does not run again
+	OncePerTick Guarantee = "once per tick" // runs do not overlap, and a completed tick does not run again
 )
 
-// Event is a classified invocation payload.
+// Event describes whether an invocation's payload takes a lock, and for which trigger and
+// tick.
 type Event struct {
 	Guarantee Guarantee
 	// Trigger identifies the sender: "rule/NAME", "schedule/GROUP/NAME" or "input/HASH". It is
@@ -36,7 +37,8 @@ type Event struct {
 	Tick events.Tick
 }
 
-// keyword starts a placeholder that EventBridge Scheduler replaces in each delivery.
+// keyword is the prefix of the placeholders that EventBridge Scheduler replaces in each
+// delivery, such as <aws.scheduler.scheduled-time>.
 const keyword = "<aws.scheduler."
 
 // Classify decides how the wrapper handles a payload, as delivered to the function. Key order
@@ -54,8 +56,8 @@ func (c Config) Classify(payload []byte) Event {
 	}
 	event := classifyFields(value)
 	for _, input := range c.inputs {
-		// A time in a constant input never changes. If it counted as a tick, every delivery after
-		// the first would be a duplicate.
+		// Ignore any timestamp in a declared constant input. The timestamp never changes, so
+		// treating it as the tick would make every delivery after the first a duplicate.
 		if matches(input, value) && (event.Guarantee == Unlocked || classifyFields(input).Guarantee != Unlocked) {
 			return Event{Guarantee: OneAtATime, Trigger: inputName(encode(input))}
 		}
@@ -79,7 +81,7 @@ func classifyFields(value any) Event {
 	} else {
 		event.Tick = takeTick(fields)
 	}
-	if event.Tick.Time = parseTime(due); event.Tick.Time.IsZero() { // such as the console's sample event
+	if event.Tick.Time = parseTime(due); event.Tick.Time.IsZero() { // no usable time, as in the Lambda console's sample event
 		return Event{Guarantee: OneAtATime, Trigger: event.Trigger}
 	}
 	if strings.HasPrefix(event.Tick.ID, manualID) {
@@ -92,7 +94,8 @@ func classifyFields(value any) Event {
 	return event
 }
 
-// takeEnvelope consumes the event of a rule or schedule that has no input.
+// takeEnvelope reads the trigger name and delivery ID from EventBridge's default event, which
+// a rule or schedule without a custom input sends. It removes the envelope's keys from fields.
 func takeEnvelope(fields map[string]any) (trigger string, tick events.Tick) {
 	tick.Source = events.KindRule
 	if fields["source"] == "aws.scheduler" {
@@ -106,13 +109,14 @@ func takeEnvelope(fields map[string]any) (trigger string, tick events.Tick) {
 	for _, name := range []string{"version", "id", "detail-type", "source", "account", "time", "region", "resources"} {
 		delete(fields, name)
 	}
-	if detail := string(encode(fields["detail"])); detail == `{}` || detail == `"{}"` { // Scheduler sends a string
+	if detail := string(encode(fields["detail"])); detail == `{}` || detail == `"{}"` { // Scheduler sends the empty detail as a string
 		delete(fields, "detail")
 	}
 	return trigger, takeForce(fields, tick)
 }
 
-// takeTick consumes the fields of [events.ScheduleInput] or of a manual run.
+// takeTick reads the delivery ID, attempt and force flag from an event in the format of
+// [events.ScheduleInput] or of a manual run. It removes those keys and "tick" from fields.
 func takeTick(fields map[string]any) events.Tick {
 	delete(fields, "tick")
 	tick := events.Tick{Source: events.KindSchedule}
@@ -128,7 +132,8 @@ func takeTick(fields map[string]any) events.Tick {
 	return takeForce(fields, tick)
 }
 
-// takeForce consumes the fields that request a rerun.
+// takeForce turns tick into a forced manual tick if fields contains "force": true. In that
+// case it removes "force" and a valid "since" from fields.
 func takeForce(fields map[string]any, tick events.Tick) events.Tick {
 	if force, _ := fields["force"].(bool); !force {
 		return tick
@@ -151,7 +156,8 @@ func parseTime(text string) time.Time {
 	return t.UTC().Truncate(time.Millisecond)
 }
 
-// matches compares a declared input with a delivered value. Scheduler's keywords match any text.
+// matches reports whether a delivered value equals an input from SOLOTICK_INPUTS. A
+// placeholder in the input, such as <aws.scheduler.execution-id>, matches any text.
 func matches(input, value any) bool {
 	switch input := input.(type) {
 	case map[string]any:
@@ -187,7 +193,8 @@ func decode(data []byte) (value any, ok bool) {
 	return value, ok
 }
 
-// encode returns the canonical form of a decoded value. Stored lock names depend on it.
+// encode returns value as compact JSON with sorted keys. The format must not change, because
+// deployed lock names contain a hash of it.
 func encode(value any) []byte {
 	data, _ := json.Marshal(value) //nolint:errchkjson // the value was decoded from JSON
 	return data

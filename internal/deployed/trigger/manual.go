@@ -8,10 +8,11 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// LocalTicklessAlias replaces [LocalAlias] if the trigger's input has no tick.
+// LocalTicklessAlias is used instead of [LocalAlias] for a function whose rule or schedule
+// sends a constant input, which contains no tick.
 const LocalTicklessAlias = LocalAlias + "-constant"
 
-// CutLocalAlias removes either local alias from a function name.
+// CutLocalAlias removes the suffix [LocalAlias] or [LocalTicklessAlias] from a function name.
 func CutLocalAlias(function string) (name string, found bool) {
 	if name, found = strings.CutSuffix(function, LocalTicklessAlias); found {
 		return name, true
@@ -19,8 +20,9 @@ func CutLocalAlias(function string) (name string, found bool) {
 	return strings.CutSuffix(function, LocalAlias)
 }
 
-// AwaitTick waits for the next whole second and returns it as the tick of a manual run. An
-// earlier run may already have used the current second.
+// AwaitTick waits for the next whole second and returns it as the tick of a manual run. It
+// avoids the current second, because an earlier run may have completed that tick, which would
+// make this run a duplicate.
 func AwaitTick(ctx context.Context, now time.Time) (time.Time, error) {
 	tick := now.Truncate(time.Second).Add(time.Second)
 	if !wait.For(ctx, tick.Sub(now)) {

@@ -17,13 +17,14 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// manualID starts the event ID of a manual run. The rest of the event matches a real delivery.
+// manualID is the event ID prefix that marks a manual run. In all other respects, the event
+// looks like one that AWS sends.
 const manualID = "00000000-0000-4d41"
 
 // Source is a rule or schedule that invokes a function.
 type Source struct {
 	ARN   string
-	Input string            // empty for the default event
+	Input string            // empty if AWS sends its default event
 	Paths map[string]string // if not nil, Input is the template of an input transformer
 }
 
@@ -82,13 +83,13 @@ func (c Config) Payload(s Source, tick events.Tick) ([]byte, error) {
 	return event, err
 }
 
-// Predict returns the guarantee and the trigger name that all deliveries of a source share.
-// The stuck result is true if every delivery contains the same tick. In that case, the wrapper
-// would drop all deliveries after the first as duplicates.
+// Predict returns the Guarantee and Trigger that the wrapper would assign to every event from
+// s. The stuck result is true if every event contains the same tick. In that case, the wrapper
+// would drop all events after the first as duplicates.
 func (c Config) Predict(s Source) (e Event, stuck bool) {
 	var deliveries [2]Event
 	for i := range deliveries {
-		event, _ := s.Event(time.Date(2030, 1, 1+i, 2, 3, 4, 0, time.UTC)) // an invalid input is unlocked
+		event, _ := s.Event(time.Date(2030, 1, 1+i, 2, 3, 4, 0, time.UTC)) // after an error, Classify returns Unlocked
 		deliveries[i] = c.Classify(event)
 	}
 	first, second := deliveries[0], deliveries[1]
@@ -102,8 +103,10 @@ func (c Config) Predict(s Source) (e Event, stuck bool) {
 	return Event{Guarantee: first.Guarantee, Trigger: first.Trigger}, false
 }
 
-// SuggestInputs returns a value for [InputsVariable] that keeps the declared inputs and adds the
-// constant inputs of the unlocked sources. It returns "" if declaring them would lock no source.
+// SuggestInputs returns a value for [InputsVariable] that brings more of the given sources
+// under a lock. The value lists the inputs that are already declared, plus the constant input
+// of each source that now bypasses the lock. SuggestInputs returns "" if there is no input to
+// add.
 func (c Config) SuggestInputs(sources ...Source) string {
 	declared := len(c.inputs)
 	for _, s := range sources {
@@ -127,7 +130,8 @@ func (c Config) SuggestInputs(sources ...Source) string {
 	return strings.TrimSpace(text.String())
 }
 
-// transform applies an input transformer. A variable inside a JSON string loses its quotes.
+// transform applies the rule's EventBridge input transformer to event. If a placeholder such
+// as <time> is inside a JSON string, its value is inserted without quotes.
 func (s Source) transform(event map[string]any) (string, error) {
 	// Compile the patterns here, because package variables would slow the wrapper's cold start.
 	inputVariable := regexp.MustCompile(`<[\w.-]+>`)

@@ -151,7 +151,7 @@ func TestEveryTimeoutFitsOrNamesTheMinimum(t *testing.T) {
 				}
 				continue
 			}
-			retry, retryErr := config.SpecWithin("a", timeout-2*time.Second, 2*time.Second) // after a crash and an init
+			retry, retryErr := config.SpecWithin("a", timeout-2*time.Second, 2*time.Second) // a retry that spends 2s on initialization
 			if err := errors.Join(err, retryErr, spec.Validate(), retry.Validate()); err != nil {
 				t.Fatalf("lease %s, timeout %s: %v", lease, timeout, err)
 			}

@@ -35,9 +35,9 @@ func client(lookup func(string) (string, bool)) *dynamodb.Client {
 		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{failRequests(err)}})
 	}
 	if !strings.HasPrefix(s.dynamoDB, "http://") {
-		// Load the root certificates during init. With little memory, loading them on first use
-		// can exceed the timeout for publishing a run's events. Go caches the pool, and the TLS
-		// handshake reports any error.
+		// Load the root certificates during Lambda's init phase. A function with little memory has
+		// little CPU, so loading them on first use can exceed the timeout for publishing a run's
+		// events. Go caches the pool, and the TLS handshake reports any error.
 		_, _ = x509.SystemCertPool()
 	}
 	return dynamodb.NewFromConfig(forEndpoint(cfg, s.dynamoDB), func(o *dynamodb.Options) {
@@ -74,9 +74,9 @@ func (s *settings) awsConfig() (aws.Config, error) {
 	return cfg, nil
 }
 
-// forEndpoint lets a custom endpoint override the FIPS, dual-stack and endpoint discovery
-// settings. The SDK rejects a custom endpoint with FIPS or dual-stack, which would keep such
-// a function from running locally.
+// forEndpoint disables FIPS, dual-stack and endpoint discovery in cfg if a custom endpoint is
+// set. The SDK rejects a custom endpoint combined with FIPS or dual-stack, so a function with
+// those settings could otherwise not use a local emulator.
 func forEndpoint(cfg aws.Config, endpoint string) aws.Config {
 	if endpoint != "" {
 		cfg.ConfigSources = nil

@@ -18,7 +18,8 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// A signature mismatch error can contain all the signed headers.
+// AWS can repeat all signed headers, including the session token, in a signature mismatch
+// error.
 func TestErrorOmitsSessionToken(t *testing.T) {
 	sent := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

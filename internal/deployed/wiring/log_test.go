@@ -13,7 +13,8 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 )
 
-// INFO records must pass Lambda's filter at every log level.
+// Lambda drops records below the function's log level, so the run logger must raise INFO
+// records to that level.
 func TestRunLoggerRaisesInfoLevel(t *testing.T) {
 	ctx := lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "request-1"})
 	for level, want := range map[string]struct {

@@ -84,8 +84,8 @@ func (s *settings) lockOptions() []lockkit.Option {
 	return opts
 }
 
-// label returns the holder label. It prefers the log stream name, which leads operators to the
-// holder's logs.
+// label returns the name under which this process appears as a lock's holder. It is the log
+// stream name if there is one, so that operators can find the holder's logs.
 func (s *settings) label() string {
 	if s.logStream != "" {
 		return s.logStream

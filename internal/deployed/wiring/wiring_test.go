@@ -128,7 +128,7 @@ func TestLoadAcceptsLambdaLogSettings(t *testing.T) {
 func TestErrorOmitsSecret(t *testing.T) {
 	invalid := Variable{Name: "SECRET", Want: "another", Fix: "change it", Secret: true, Set: func(string) error { return io.EOF }}
 	_, err := loadApp(map[string]string{"SECRET": "hunter2"}, invalid)
-	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "SECRET is a value of 7 bytes") {
+	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "SECRET (7 bytes") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -184,7 +184,7 @@ func TestURLVariable(t *testing.T) {
 			}
 			continue
 		}
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "expected the URL to read from") || strings.Contains(err.Error(), "hunter2") {
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "must be the URL to read from") || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v, want %s", value, err, want)
 		}
 	}
@@ -212,10 +212,11 @@ func TestMisconfiguredClientSendsNothing(t *testing.T) {
 	defer server.Close()
 	lookup := environment(map[string]string{"DYNAMODB_ENDPOINT": server.URL, "AWS_ENDPOINT_URL": "127.0.0.1:8000"})
 	_, err := client(lookup).ListTables(t.Context(), nil)
-	if err == nil || !strings.Contains(err.Error(), `AWS_ENDPOINT_URL is "127.0.0.1:8000"`) || requests > 0 {
+	if err == nil || !strings.Contains(err.Error(), `invalid AWS_ENDPOINT_URL "127.0.0.1:8000"`) || requests > 0 {
 		t.Errorf("%d requests, %v", requests, err)
 	}
-	// The client ignores variables that it does not use. Load reports those.
+	// A missing variable that the client does not need, such as the lock table, must not block
+	// requests. Load reports such variables.
 	lookup = environment(map[string]string{"DYNAMODB_ENDPOINT": server.URL, "SOLOTICK_LOCK_TABLE": ""})
 	if _, _ = client(lookup).ListTables(t.Context(), nil); requests == 0 {
 		t.Error("a missing lock table blocked the request")

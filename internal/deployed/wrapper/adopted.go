@@ -12,7 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// serveAdopted handles an event of a function that keeps its own triggers and responses.
+// serveAdopted handles an event for an adopted function, which is an existing function that
+// was put behind the wrapper. The handler's event and response pass through unchanged.
 func (i *invocation) serveAdopted() error {
 	event := i.config.Classify(i.event.Event)
 	i.runAPI.Bypass(event.Guarantee == trigger.Unlocked)
@@ -33,7 +34,7 @@ func (i *invocation) serveAdopted() error {
 	case reply.Size > 0:
 		return i.fail(runtimeapi.NewFailure("Function.ResponseSizeTooLarge",
 			fmt.Sprintf("the run completed, but its response has %d bytes: the limit is %d", reply.Size, runtimeapi.MaxPayload)))
-	default: // the runtime exited after a commit
+	default: // the handler committed the tick, but its runtime exited without responding
 		return i.respond(res, nil)
 	}
 }
@@ -53,9 +54,10 @@ func (i *invocation) runLocked(ctx context.Context, event trigger.Event) (single
 	return singleton.Do(ctx, i.app.Locks, spec, event.Tick, i.work, append(i.app.Options(), singleton.WithTickOrder())...)
 }
 
-// droppedError returns an error if the handler did not run, unless the tick is a duplicate. An
-// adopted handler does not read Run.Since, so its next run will not process the interval of a
-// dropped tick.
+// droppedError returns an error if the tick was dropped without calling the handler, for
+// example because the job is paused. A duplicate tick is not an error. A dropped tick needs
+// attention because an adopted function does not read Run.Since, so its next run does not
+// catch up.
 func droppedError(res singleton.Result) error {
 	var reason string
 	switch res.Outcome {

@@ -37,7 +37,9 @@ func adopted(t *testing.T, timeout time.Duration, variables ...string) *wrappert
 	return function(t, "runtime", env, timeout)
 }
 
-// scheduled returns a rule's event. The handler's action is in the ID, which does not affect the lock.
+// scheduled returns the event that an EventBridge rule sends. The do argument tells the test
+// handler what to do. It is passed in the event ID, because the ID does not affect the lock
+// name.
 func scheduled(rule string, minute int, do string) string {
 	return fmt.Sprintf(`{"id":  "do %s", "source": "aws.events", "detail-type": "Scheduled Event", "time": "2025-12-01T02:%02d:00Z",
 		"resources": ["arn:aws:events:eu-central-1:123456789012:rule/%s"], "detail": {}}`, do, minute, rule)

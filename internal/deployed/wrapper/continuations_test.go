@@ -15,7 +15,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// longHandler needs two invocations, except for the final step. The first yields or hangs.
+// longHandler needs two invocations to finish. The first saves a checkpoint and then yields or
+// hangs, depending on the event. The final step of a partitioned tick needs only one
+// invocation.
 func longHandler(ctx context.Context, event struct{ Do string }) (string, error) {
 	var run struct {
 		Cursor                string

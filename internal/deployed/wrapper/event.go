@@ -65,13 +65,14 @@ func withTick(event []byte, tick time.Time) []byte {
 	return append([]byte(`{"tick":`+value), others...)
 }
 
-// tickFields removes the function's own fields, which events.Decode would reject. It returns an
-// event without tick fields unchanged, so that Decode can report what is wrong with it.
+// tickFields returns event with only the fields that describe the tick, because events.Decode
+// rejects custom fields. If event has no tick fields, tickFields returns it unchanged, so that
+// Decode can report what is wrong with it.
 func tickFields(event []byte) []byte {
 	fields, ok := splitObject(event)
 	names := []string{"tick", "execution_id", "attempt", events.ContinuationField}
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.name == "execution_id" }) {
-		names = append(names, "force", "since") // in a scheduled event, these fields belong to the function
+		names = append(names, "force", "since") // solotick reads these two fields only in a manual run
 	}
 	var kept []string
 	for _, f := range fields {

@@ -27,7 +27,7 @@ type invocation struct {
 	succeeded bool // Lambda received a response, not an error
 }
 
-// serveNext handles one event. An error means that the environment must end.
+// serveNext handles one event. If it returns an error, the wrapper must exit.
 func (w *wrapper) serveNext() error {
 	event, err := w.next()
 	if err != nil {
@@ -48,7 +48,8 @@ func (w *wrapper) serveNext() error {
 	if !i.succeeded {
 		return fmt.Errorf("shutting down: %w", context.Cause(w.runtime.ended))
 	}
-	// If the wrapper exited now, Lambda might count a failure and retry a stopped run.
+	// Kill only the runtime. If the wrapper exited too, Lambda might treat the invocation as
+	// failed and retry a run that was stopped on purpose.
 	w.runtime.kill()
 	w.restart = true
 	return nil
@@ -80,7 +81,8 @@ func (w *wrapper) next() (*runtimeapi.Invocation, error) {
 	return event, err
 }
 
-// awaitRuntime waits until the runtime asks for an event, and measures its initialization.
+// awaitRuntime waits until the runtime requests its next event. If the runtime has just
+// started, awaitRuntime stores the duration of its initialization in w.initTime.
 func (w *wrapper) awaitRuntime() error {
 	err := w.api.Await(w.runtime.ended)
 	w.initTime = 0
@@ -210,8 +212,9 @@ func (r *result) warn(text string) {
 	r.Warning += text
 }
 
-// failure converts a run's error for Lambda. A handler's error keeps its type and stack, but
-// gets the run's message, which the CLI parses.
+// failure converts a run's error to a Lambda error report. If the handler failed, the report
+// keeps the handler's error type and stack trace. The message always comes from err, because
+// the CLI parses it.
 func (i *invocation) failure(err error) runtimeapi.Failure {
 	if own := i.reply.Failure; own != nil {
 		return own.WithMessage(err.Error())

@@ -19,8 +19,9 @@ type process struct {
 	ended context.Context // canceled when the runtime exits; the cause has its status
 }
 
-// start starts the runtime. It stays in the wrapper's process group, which Lambda freezes and
-// kills. The marker is an environment entry that no unrelated process has.
+// start starts the function's runtime. The runtime stays in the wrapper's process group, which
+// Lambda freezes and kills. The marker is a unique NAME=VALUE entry in environ, by which the
+// wrapper later recognizes the runtime's descendants.
 func start(command, environ []string, marker string) (*process, error) {
 	ended, end := context.WithCancelCause(context.Background())
 	p := &process{ended: ended}

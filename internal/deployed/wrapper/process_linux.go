@@ -14,8 +14,10 @@ func diesWithThread() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
-// tree is the runtime and the processes that it started. The wrapper cannot be a subreaper on
-// Lambda, so it recognizes orphans by their process group or by an inherited variable.
+// tree is the runtime and the processes that it started. Lambda does not allow
+// PR_SET_CHILD_SUBREAPER, so orphaned processes do not become the wrapper's children. The
+// wrapper recognizes them by their process group or by an inherited environment variable
+// instead.
 type tree struct {
 	root   processInfo
 	marker []byte
@@ -26,8 +28,9 @@ func newTree(pid int, marker string) tree {
 	return tree{root: root, marker: []byte(marker + "\x00")}
 }
 
-// kill returns when no process of the tree is running. It stops the whole tree first, because
-// killing a parent would remove the link to its children.
+// kill kills every process of the tree and waits until none is running. It first sends SIGSTOP
+// to all of them, because the children of a killed process can no longer be found by their
+// parent ID.
 func (t tree) kill() {
 	if t.root.pid == 0 {
 		return
@@ -52,8 +55,8 @@ func (t tree) kill() {
 	}
 }
 
-// stopMore stops processes of the tree, adds them to the stopped map, and reports whether it
-// found any.
+// stopMore scans /proc once, sends SIGSTOP to each process of the tree that is not yet in the
+// stopped map, and adds it to the map. It reports whether it added any process.
 func (t tree) stopMore(stopped map[int]processInfo) (found bool) {
 	entries, _ := os.ReadDir("/proc")
 	for _, entry := range entries {
@@ -93,7 +96,7 @@ func (p processInfo) alive() bool {
 // readProcess parses /proc/PID/stat. A zombie does not count as running, because an orphan may
 // never be reaped.
 func readProcess(pid int) (p processInfo, running bool) {
-	const state, parent, group, threads, started = 0, 1, 2, 17, 19 // fields after the name
+	const state, parent, group, threads, started = 0, 1, 2, 17, 19 // field indexes, counted after the command name
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	if len(fields) <= started {

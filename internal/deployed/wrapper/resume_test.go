@@ -17,8 +17,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// pagingHandler checkpoints and fails in its second call. Its response lists all calls so far,
-// with times in minutes.
+// pagingHandler returns a handler that, on its second call, saves a checkpoint and fails.
+// Every other call responds with the event's tick, the interval and the cursor of all calls so
+// far. Times are shown as minutes past the hour.
 func pagingHandler() func(context.Context, struct{ Tick time.Time }) ([]string, error) {
 	var calls []string
 	return func(ctx context.Context, event struct{ Tick time.Time }) ([]string, error) {

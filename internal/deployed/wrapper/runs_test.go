@@ -182,12 +182,13 @@ func TestChainedWrapper(t *testing.T) {
 	}
 	f = function(t, "runtime", map[string]string{wrapper.Other: "/nowhere"}, time.Minute)
 	f.MustFail(tick(1, ""), lambda.ErrorExit, "exit status 127")
-	if output := f.Printed(); !strings.Contains(output, `SOLOTICK_WRAPPER is "/nowhere", which cannot be started`) {
+	if output := f.Printed(); !strings.Contains(output, `"/nowhere" named in SOLOTICK_WRAPPER`) {
 		t.Errorf("printed:\n%s", output)
 	}
 }
 
-// The wrapper outlives a stopped run, because Lambda might retry the event if it exited.
+// The wrapper must keep running after a run is stopped. If the wrapper exited, Lambda might
+// retry the event.
 func TestStoppedRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
@@ -262,7 +263,8 @@ func TestRejectsEventWithoutTick(t *testing.T) {
 func TestEventAlwaysHasTickField(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	const ruleFields = `"source": "aws.events", "detail-type": "Scheduled Event", "time": "2026-12-01T03:00:00Z", "id": "x"}`
-	// The cases are sorted by tick, because a later tick supersedes an earlier one.
+	// The cases must be in tick order, because a tick does not run after a newer tick has
+	// completed.
 	for _, c := range []struct{ event, want string }{
 		{`{}`, `{"tick":null}`},
 		{` { "report": "daily", "force": false}`, `{"tick":null, "report": "daily", "force": false}`},
@@ -282,11 +284,11 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 		want []string
 	}{
 		"inputs":    {map[string]string{"SOLOTICK_SPEC": "", "SOLOTICK_INPUTS": "{}"}, []string{"invalid SOLOTICK_INPUTS"}},
-		"malformed": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease "half"`, "duration", `SOLOTICK_LOCK_TABLE is "a b"`}},
-		"settings":  {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`SOLOTICK_SPEC is "{\"name\"`, "raise Timeout to"}},
+		"malformed": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease "half"`, "duration", `invalid SOLOTICK_LOCK_TABLE "a b"`}},
+		"settings":  {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`invalid SOLOTICK_SPEC "{\"name\"`, "raise Timeout to"}},
 		"queue":     {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "policy": "queue"}`}, []string{`the policy "queue"`, `choose "wait"`}},
-		"fence":     {map[string]string{"SOLOTICK_FENCE": "s3"}, []string{`SOLOTICK_FENCE is "s3" (must begin with "dynamodb"): expected`}},
-		"endpoints": {map[string]string{"AWS_ENDPOINT_URL": "localhost"}, []string{`AWS_ENDPOINT_URL is "localhost"`, "http://127.0.0.1:8000"}},
+		"fence":     {map[string]string{"SOLOTICK_FENCE": "s3"}, []string{`invalid SOLOTICK_FENCE "s3": must begin with "dynamodb"`}},
+		"endpoints": {map[string]string{"AWS_ENDPOINT_URL": "localhost"}, []string{`invalid AWS_ENDPOINT_URL "localhost"`, "http://127.0.0.1:8000"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := function(t, "runtime", c.env, time.Minute)
@@ -303,7 +305,7 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 func TestRejectsConcurrentEnvironment(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute, func(f *lambda.Function) { f.MaxConcurrency = 10 })
 	f.MustFail(tick(1, ""), "Solotick.Configuration", "AWS_LAMBDA_MAX_CONCURRENCY")
-	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10"`; !strings.Contains(f.Printed(), want) {
+	if want := `invalid AWS_LAMBDA_MAX_CONCURRENCY "10"`; !strings.Contains(f.Printed(), want) {
 		t.Errorf("output lacks %s:\n%s", want, f.Printed())
 	}
 }

@@ -30,8 +30,9 @@ const (
 	Other = "SOLOTICK_WRAPPER"
 
 	configurationError = "Solotick.Configuration"
-	// maxConnections keeps some of Lambda's 1,024 file descriptors free for heartbeats. Each
-	// connection to the run API may need a second one to DynamoDB.
+	// maxConnections limits connections to the run API, so that some of Lambda's 1,024 file
+	// descriptors stay free for lease renewals. Each connection can use two descriptors: one for
+	// the client and one for DynamoDB.
 	maxConnections = 400
 )
 
@@ -59,8 +60,9 @@ func run(command []string) (code int, err error) {
 	return serve(command, runtimeapi.NewClient(address))
 }
 
-// execOther replaces this process with another wrapper, which then starts solotick's wrapper
-// again.
+// execOther replaces this process with the wrapper named in SOLOTICK_WRAPPER. That wrapper
+// receives this process's command line, so it starts solotick's wrapper again, now with the
+// variable unset.
 func execOther(other string) error {
 	self, err := os.Executable()
 	if err == nil {
@@ -69,7 +71,7 @@ func execOther(other string) error {
 	if err == nil {
 		err = syscall.Exec(other, append([]string{other, self}, os.Args[1:]...), os.Environ())
 	}
-	return fmt.Errorf("%s is %q, which cannot be started (%w): expected the path of another wrapper", Other, other, err)
+	return fmt.Errorf("cannot start the wrapper %q named in %s: %w", other, Other, err)
 }
 
 // wrapper holds the state of one execution environment.
@@ -77,7 +79,7 @@ type wrapper struct {
 	command []string // the runtime's command line
 	environ []string // the runtime's environment
 	config  trigger.Config
-	final   bool // the handler also gets the final step of a partitioned tick
+	final   bool // also call the handler after all partitions of a tick are done
 	client  *dynamodb.Client
 	margin  float64 // safety margin of app.Locks
 	app     *wiring.App
@@ -88,8 +90,8 @@ type wrapper struct {
 	restart bool  // the next event needs a new runtime
 	stuck   error // set if the runtime could not be killed
 
-	initStart time.Time     // zero once the runtime is ready
-	initTime  time.Duration // zero except during a runtime's first event
+	initStart time.Time     // when initialization began; zero after the runtime is ready
+	initTime  time.Duration // duration of initialization; zero after a runtime's first event
 }
 
 // serve starts the runtime and handles events until the environment must shut down.
@@ -131,7 +133,8 @@ func (w *wrapper) open() error {
 	return err
 }
 
-// useDefaultResources selects the account's shared table and bus if no table is configured.
+// useDefaultResources selects the lock table and event bus that `solotick install` created,
+// unless the environment names a lock table.
 func useDefaultResources() error {
 	const table, bus = "SOLOTICK_LOCK_TABLE", "SOLOTICK_EVENT_BUS"
 	if os.Getenv(table) != "" {
@@ -145,7 +148,8 @@ func useDefaultResources() error {
 	return os.Setenv(table, trigger.DefaultResource)
 }
 
-// useLease gives the lock table the safety margin for a lease. It sends no request.
+// useLease rebuilds w.app if the given lease duration needs a different safety margin than the
+// current lock client has. It sends no request.
 func (w *wrapper) useLease(lease time.Duration) error {
 	if w.margin == margin(lease) {
 		return nil
@@ -157,8 +161,8 @@ func (w *wrapper) useLease(lease time.Duration) error {
 	return err
 }
 
-// startRuntime starts the runtime with a new Runtime API server, so that a request left by the
-// previous runtime cannot take an event.
+// startRuntime starts the function's runtime with a new Runtime API server. On the old server,
+// a pending request from the previous runtime could receive the next event.
 func (w *wrapper) startRuntime() error {
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -181,9 +185,9 @@ func (w *wrapper) startRuntime() error {
 	return nil
 }
 
-// margin returns the fraction of a lease that is reserved for killing the runtime. The target
-// is one second. The result stays between 10% and 30%, so that a short lease can still be
-// renewed.
+// margin returns the fraction of a lease that is reserved for killing the runtime before the
+// lease expires. The fraction corresponds to one second, but is limited to between 10% and
+// 30%, so that there is still time to renew a short lease.
 func margin(lease time.Duration) float64 {
 	return min(max(float64(time.Second)/float64(lease), 0.1), 0.3)
 }
@@ -193,7 +197,8 @@ func (w *wrapper) failInit(kind string, cause error) error {
 	return errors.Join(cause, w.lambda.FailInit(context.Background(), runtimeapi.NewFailure(kind, cause.Error())))
 }
 
-// These variables identify unsupported Lambda features.
+// Lambda sets these variables for SnapStart and for concurrent invocations in one environment.
+// The wrapper supports neither.
 const (
 	initializationType = "AWS_LAMBDA_INITIALIZATION_TYPE"
 	concurrency        = "AWS_LAMBDA_MAX_CONCURRENCY"
@@ -213,14 +218,14 @@ func configure(getenv func(string) string) (config trigger.Config, run runapi.Co
 		addError("invalid %s %q: must be true or false", describe.Final, final)
 	}
 	if fence := getenv(runapi.FenceVariable); run.SetFence(fence) != nil {
-		addError("%s is %q (%w): expected %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)
+		addError("invalid %s %q: %w; set it to %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)
 	}
 	if i := getenv(initializationType); i == "snap-start" {
 		addError("%s is %q: SnapStart is not supported, because restored environments would share the lock client's state; turn SnapStart off", initializationType, i)
 	}
 	if n := getenv(concurrency); n != "" {
 		if limit, err := strconv.Atoi(n); err != nil || limit > 1 {
-			addError("%s is %q: must be 1, because the wrapper supports only one invocation at a time in each environment", concurrency, n)
+			addError("invalid %s %q: must be 1, because the wrapper supports only one invocation at a time in each environment", concurrency, n)
 		}
 	}
 	return config, run, errors.Join(errs...)

@@ -81,6 +81,6 @@ func Guard(group int) (dismiss func()) {
 	return func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
-		_ = out.Close() // Closing the pipe earlier would trigger the guard.
+		_ = out.Close() // Closing the pipe earlier would make the shell kill the group.
 	}
 }

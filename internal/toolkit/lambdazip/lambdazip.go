@@ -20,7 +20,8 @@ func Pack(executables ...string) ([]byte, error) {
 			return nil, err
 		}
 		// Lambda unpacks and runs the binary as different users, so all users need execute
-		// permission. 1980 is the earliest date that zip supports.
+		// permission. A fixed date keeps the archive reproducible; 1980 is the earliest that zip
+		// supports.
 		header := &zip.FileHeader{Name: filepath.Base(name), Method: zip.Deflate, Modified: time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)}
 		header.SetMode(0o755)
 		file, err := w.CreateHeader(header)

@@ -30,7 +30,9 @@ func Progress(s control.State) string {
 	return text
 }
 
-// Chain adds the last checkpoint, the next attempt and the time left to [Progress].
+// Chain describes a job's unfinished tick. It returns the text of [Progress], followed by the
+// age of the last checkpoint, the time of the next attempt, and the time left until
+// FinishWithin ends.
 func Chain(s control.State, now time.Time) string {
 	c := s.Chain
 	if c == nil {
@@ -58,8 +60,8 @@ func Continues(s control.State, now time.Time) bool {
 }
 
 // NextAttempt returns the earliest time at which the observer will retry the job or one of its
-// partitions. It returns zero if no retry is pending, and the current time if a retry is not
-// delayed.
+// partitions. It returns the now argument if a retry can start immediately, and zero if no
+// retry is pending.
 func NextAttempt(s control.State, now time.Time) (next time.Time) {
 	if !Continues(s, now) {
 		return next
@@ -118,7 +120,8 @@ func Partition(p control.Partition, now time.Time) string {
 	return text
 }
 
-// continued describes the progress that a continued run made.
+// continued describes the progress of a run whose outcome is Continued, such as "finished
+// partition 3".
 func continued(r singleton.Result) string {
 	switch {
 	case r.Partition != nil && r.PartitionDone:

@@ -40,9 +40,10 @@ func JSON(w io.Writer, v any) error {
 	return err
 }
 
-// JSONList is like [JSON] but streams a list as the first member of an object. The rest function
-// receives the element count and returns the other members. An error from the list truncates the
-// output. If the error occurs within the first 64 KiB, nothing is written.
+// JSONList is like [JSON] but streams a list as the first member of an object. The rest
+// function receives the element count and returns the object's other members. If the iterator
+// yields an error, JSONList returns it and leaves the JSON incomplete. Output is buffered, so
+// nothing is written if the error occurs within the first 64 KiB.
 func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest func(n int) map[string]any) error {
 	out := bufio.NewWriterSize(w, 1<<16) // Flush reports any write error.
 	n := 0

@@ -77,7 +77,8 @@ func TestLongTableMatchesTable(t *testing.T) {
 				})
 				screen.Table(head, rows)
 			}
-			// IDs from 1000 up overflow the column, so longer tables are aligned differently.
+			// LongTable sizes its columns from the first 1,000 rows. Later IDs are wider, so its
+			// output equals Table's only up to that length.
 			if n <= 1000 && long.String() != whole.String() || strings.Count(long.String(), "word") != strings.Count(whole.String(), "word") {
 				t.Errorf("width %d, %d rows:\n%.300s\nwant\n%.300s", screen.Width, n, &long, &whole)
 			}

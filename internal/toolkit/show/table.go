@@ -14,7 +14,7 @@ type Screen struct {
 	To    io.Writer
 	Width int  // in terminal cells; 0 disables wrapping
 	Color bool // the terminal supports color and NO_COLOR is unset
-	// Names shortens the lock names in sentences. It may be nil.
+	// Names replaces long lock names with shorter names in printed sentences. It may be nil.
 	Names *strings.Replacer
 }
 
@@ -30,7 +30,7 @@ const (
 )
 
 // Table prints rows under a header and wraps the last column. If the screen is too narrow, it
-// prints each row as a list.
+// prints each row vertically, as [Screen.List] does.
 func (s Screen) Table(head []string, rows [][]Cell) { s.print(head, rows) }
 
 // measuredRows is the number of rows that determine a long table's column widths.
@@ -66,7 +66,7 @@ type table struct {
 	widths []int
 	before int  // offset of the last column
 	last   int  // width of the last column; 0 disables wrapping
-	lists  bool // print each row as a list
+	lists  bool // print each row vertically, because the screen is too narrow
 	rows   int  // printed so far
 }
 
@@ -91,7 +91,7 @@ func (s Screen) print(head []string, rows [][]Cell) *table {
 		t.lists = t.last < minWidth
 	}
 	if t.lists {
-		rows = rows[1:] // Lists repeat the column names, so skip the header.
+		rows = rows[1:] // Skip the header, because each row prints the column names.
 	}
 	for _, row := range rows {
 		t.row(row)
@@ -162,7 +162,7 @@ func (s Screen) Println(text string) {
 	}
 }
 
-// Shorten applies s.Names to text.
+// Shorten replaces long lock names in text, using s.Names.
 func (s Screen) Shorten(text string) string {
 	if s.Names == nil {
 		return text

@@ -45,8 +45,8 @@ func zoneName(t time.Time) string {
 	return name
 }
 
-// Ago formats the age of t. It rounds down, so parsing the result later never gives a time
-// before t.
+// Ago formats the age of t, such as "3h 20m ago". It rounds the age down. A user who passes
+// the text to a time flag therefore never gets a time before t.
 func Ago(now, t time.Time) string {
 	switch {
 	case t.IsZero():
@@ -58,8 +58,9 @@ func Ago(now, t time.Time) string {
 	}
 }
 
-// Between formats the [Span] between two times, truncated to the given unit if that unit is not
-// zero. It uses years for spans that overflow a Duration, which a mistyped year can cause.
+// Between formats the [Span] between two times, truncated to the given unit unless the unit is
+// zero. A span that is too long for a time.Duration, as can result from a mistyped year, is
+// shown in years.
 func Between(from, to time.Time, unit time.Duration) string {
 	d := to.Sub(from)
 	if d.Abs() == math.MaxInt64 {
@@ -164,7 +165,7 @@ type Wording struct {
 	Label func(holder string) string
 }
 
-// In returns the CLI's wording for the given time zone.
+// In returns a Wording that formats times as the CLI does, in the given time zone.
 func In(zone *time.Location) Wording {
 	return Wording{
 		Time:  func(t time.Time) string { return Moment(t.Truncate(time.Minute), zone) },
@@ -178,8 +179,8 @@ func In(zone *time.Location) Wording {
 const Released singleton.Outcome = "released"
 
 // Outcome describes a result as a verb phrase, such as "was skipped", and an optional reason,
-// such as "jane@vm had been running since 02:00". The CLI and the playground both use it, so
-// describe new outcomes here.
+// such as "jane@vm had been running since 02:00". Both the CLI and the web UI of `solotick up`
+// use it, so describe new outcomes here.
 func (w Wording) Outcome(r singleton.Result) (verb, reason string) {
 	holder := func(action string) string {
 		action = w.Label(r.Holder) + " " + action

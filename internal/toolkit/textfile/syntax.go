@@ -31,7 +31,8 @@ func ExplainJSONError(text string, err error) error {
 
 const fence = "```"
 
-// diagnoseJSON diagnoses a syntax error from the text on either side of it.
+// diagnoseJSON explains a JSON syntax error, such as a trailing comma, from the input before
+// and after the error's position.
 func diagnoseJSON(before, after, message string) string {
 	first, _ := utf8.DecodeRuneInString(after)
 	switch {

@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// candidates returns the interpretations of a moment, earliest first. It fails if there are
-// none.
+// candidates returns every time that the parsed input m could mean, earliest first. It returns
+// an error if there is no such time.
 func (o Options) candidates(text string, m *moment) ([]Time, error) {
 	names, about := m.zones, o.Now // An abbreviation's offset depends on the date.
 	if names == nil {
@@ -101,7 +101,7 @@ func (o Options) days(z zone, m *moment) ([]time.Time, error) {
 		return nil, errors.New("missing date or time of day")
 	case days == nil && m.weekday == nil:
 		return nil, nil
-	case days == nil: // Use the nearest matching weekday. If today matches, so does the day a week away.
+	case days == nil: // Use the nearest such weekday. If that is today, also offer the day a week away.
 		step := -1
 		if o.Ahead {
 			step = 1
@@ -192,7 +192,7 @@ var (
 // zone is a time zone used to interpret input.
 type zone struct {
 	*time.Location
-	name string // the required abbreviation, if any
+	name string // if set, the abbreviation (such as CET) that must be in effect at the parsed time
 }
 
 // zones returns the zones that a name can mean around the given time. An empty name selects the

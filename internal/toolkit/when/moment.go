@@ -37,7 +37,7 @@ var (
 	numberForm = regexp.MustCompile(`^([0-9]{1,4})(?:st|nd|rd|th)?$`)
 )
 
-// parseMoment parses a moment word by word.
+// parseMoment parses an absolute time, such as "yesterday 02:00 UTC", word by word.
 func parseMoment(text string) (*moment, error) {
 	m := &moment{}
 	for _, word := range strings.FieldsFunc(text, isSeparator) {
@@ -135,14 +135,15 @@ func clock(found []string) (time.Duration, error) {
 	return time.Duration(value[0])*time.Hour + time.Duration(value[1])*time.Minute + time.Duration(value[2])*time.Second + time.Duration(fraction), nil
 }
 
-// dates returns the interpretations of a numeric date, or nil if word is not a date.
+// dates returns every date that a numeric word could mean: 01/02/2026 is February 1 or January
+// 2. It returns nil if word is not a date.
 func dates(word string) (all []time.Time, err error) {
 	if !dateForm.MatchString(word) {
 		return nil, nil
 	}
 	forms := []string{"2006-1-2", "2-1-2006"}
 	if !strings.Contains(word, ".") {
-		forms = append(forms, "1-2-2006") // American
+		forms = append(forms, "1-2-2006") // US order, with the month first
 	}
 	for _, form := range forms {
 		d, err := time.Parse(form, strings.NewReplacer("/", "-", ".", "-").Replace(word))

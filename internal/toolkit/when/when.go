@@ -48,8 +48,9 @@ type Options struct {
 	Now   time.Time
 	Zone  *time.Location // the default time zone
 	Ahead bool           // resolve relative times into the future
-	// Since is the start of the range, when parsing the end of a range. A time of day then
-	// resolves to an occurrence after Since, unless the range looks reversed.
+	// Since is the start of the range whose end is being parsed, if any. A time of day then
+	// means an occurrence after Since. The exception is a range whose ends appear to be
+	// swapped, such as 21:48 to 21:44.
 	Since time.Time
 }
 
@@ -58,8 +59,8 @@ type Time struct {
 	First time.Time
 	Last  time.Time // the end of a day; equal to First for an instant
 	Day   bool      // the whole day from First to Last
-	// Within is the precision of a relative time: the intended instant may be this much later.
-	// It is zero for absolute times.
+	// Within is the precision of a relative time such as "2h ago". The instant that the user
+	// meant may be up to this much later than First. Within is zero for absolute times.
 	Within time.Duration
 }
 
@@ -150,9 +151,11 @@ func Parse(text string, o Options) (Time, error) {
 	return times[0], nil
 }
 
-// relativeTo parses an offset from now. A past offset in whole minutes counts from the start
-// of the current minute, so that different machines get the same tick. A future offset counts
-// from the current second, because rounding down to the minute would shorten it.
+// relativeTo parses a duration and adds it to now, or subtracts it if back is true.
+//
+// A past offset in whole minutes, such as "2h ago", counts from the start of the current
+// minute, so that different machines get the same tick. Any other offset counts from the
+// current second, so that "in 5m" is not cut short by up to a minute.
 func relativeTo(text string, now time.Time, back bool) (Time, error) {
 	length, err := ParseDuration(text)
 	if err != nil {
@@ -169,7 +172,8 @@ func relativeTo(text string, now time.Time, back bool) (Time, error) {
 	return Time{First: at, Last: at, Within: unit}, nil
 }
 
-// moments returns the interpretations of an absolute time. It fails if there are none.
+// moments returns every time that text could mean, where text is a date, a time of day or
+// both. It returns an error if there is no such time.
 func (o Options) moments(text string) ([]Time, error) {
 	first := dateTimeSeparator.ReplaceAllString(amPM.ReplaceAllString(text, "${1}${2}m"), "$1 $2")
 	inParens := ""
@@ -189,7 +193,8 @@ func (o Options) moments(text string) ([]Time, error) {
 	return o.candidates(text, m)
 }
 
-// inBoth returns the times that two moments have in common.
+// inBoth resolves input such as "02:00 CET (01:00 UTC)", where second is the part in
+// parentheses. It returns the times that match both parts, or an error if there are none.
 func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
 	if second.days == nil {
 		second.days, second.relative = m.days, m.relative
@@ -218,7 +223,7 @@ func (o Options) invalidTime(text string, why error) error {
 	if o.Zone == time.Local {
 		zone = "the local time zone"
 	}
-	return fmt.Errorf("invalid time %s (%w): expected a value such as 02:00, yesterday 02:00, 2h ago, 2026-12-17 02:00 (in %s) or 2026-12-17T01:00Z", show.Quote(text), why, zone)
+	return fmt.Errorf("invalid time %s: %w; use a value such as 02:00, yesterday 02:00, 2h ago, 2026-12-17 02:00 (in %s) or 2026-12-17T01:00Z", show.Quote(text), why, zone)
 }
 
 // units maps the accepted unit names to durations.

@@ -62,7 +62,7 @@ func TestParseFormats(t *testing.T) {
 		"Tue Dec  1 01:30:00 UTC 2026":            "2026-12-01T01:30:00Z", // date(1)
 		"Thursday 17 December, 2026 01:00:00 UTC": "2026-12-17T01:00:00Z", // CloudWatch alarm email
 		"December 17, 2026, 02:00 (UTC+01:00)":    "2026-12-17T01:00:00Z", // AWS console
-		"2026-12-17 01:00:00 +0000 UTC":           "2026-12-17T01:00:00Z", // Go
+		"2026-12-17 01:00:00 +0000 UTC":           "2026-12-17T01:00:00Z", // the format of Go's Time.String
 
 		"02:00": "2026-12-17T01:00:00Z", "07:00": "2026-12-17T06:00:00Z", "07:01": "2026-12-16T06:01:00Z", "9:00": "2026-12-16T08:00:00Z",
 		"2am": "2026-12-17T01:00:00Z", "2:30 p.m.": "2026-12-16T13:30:00Z", "12am": "2026-12-16T23:00:00Z", "12 PM": "2026-12-16T11:00:00Z",
@@ -154,7 +154,8 @@ func TestParseRangeEnd(t *testing.T) {
 		{"2026-12-17T05:50:00Z", "20:00", now, "2026-12-17T20:00:00Z"},
 		{"2026-12-17T05:50:00Z", "midnight", now, "2026-12-18T00:00:00Z"},
 		{"2026-12-10T05:50:00Z", "05:40", now, "2026-12-17T05:40:00Z"},
-		// A range across midnight, parsed before midnight, before its end, and after its end.
+		// The range from 23:50 to 00:10 must have the same end whether the current time is 23:55,
+		// 00:05 or the next morning.
 		{"2026-12-16T23:50:00Z", "00:10", "2026-12-16T23:55:00Z", "2026-12-17T00:10:00Z"},
 		{"2026-12-16T23:50:00Z", "00:10", "2026-12-17T00:05:00Z", "2026-12-17T00:10:00Z"},
 		{"2026-12-16T23:50:00Z", "00:10", now, "2026-12-17T00:10:00Z"},
@@ -163,7 +164,8 @@ func TestParseRangeEnd(t *testing.T) {
 		{"2026-12-16T23:50:00Z", "23:40", "2026-12-17T00:05:00Z", "2026-12-16T23:40:00Z"},
 		{"2026-12-18T09:00:00Z", "08:00", now, "2026-12-18T08:00:00Z"},
 		{"2026-12-16T06:05:00Z", "05:55", now, "2026-12-16T05:55:00Z"},
-		// An overnight range, parsed after and before it ends.
+		// The range from 16:00 to 06:00 is parsed once after the next 06:00 has passed, and once
+		// before.
 		{"2026-12-16T16:00:00Z", "06:00", now, "2026-12-17T06:00:00Z"},
 		{"2026-12-16T16:00:00Z", "06:00", "2026-12-16T17:00:00Z", "2026-12-16T06:00:00Z"},
 	} {
@@ -238,7 +240,8 @@ func TestPrintedTimesRoundTrip(t *testing.T) {
 	})
 }
 
-// A printed age must select the original tick, even if it is entered a moment later.
+// If a user copies a tick's printed age, such as "3h 20m ago", into a command shortly
+// afterward, the parsed time must select that tick.
 func TestPrintedAgeRoundTrip(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		tick := time.UnixMilli(rapid.Int64Range(1_700_000_000_000, 2_000_000_000_000).Draw(r, "tick"))
@@ -262,7 +265,8 @@ func TestPrintedAgeRoundTrip(t *testing.T) {
 	})
 }
 
-// Each interpretation in an AmbiguousError must itself be unambiguous.
+// Parse must accept each alternative that an AmbiguousError suggests, without reporting
+// another ambiguity.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{"2026-12-17 02:00 CET (01:00 UTC)", "yesterday 9:30 pm", "1h 30m ago", "01/02/2026 02:00 IST", "Thu Dec 17 01:00:00 UTC 2026", "in 2 days", "((", "9" + strings.Repeat("0", 400) + "d"} {
 		f.Add(text, int64(1_766_000_000), false)

@@ -126,7 +126,7 @@ func TestReadWrappedFunction(t *testing.T) {
 	if !reflect.DeepEqual(s.Jobs, want) {
 		t.Errorf("got %+v\nwant %+v", s.Jobs, want)
 	}
-	if _, err := Read([]byte(`{"Resources":{"Digest":` + function("", `,"SOLOTICK_SPEC":"{\"leas\": 1}"`) + `}}`)); err == nil || !strings.Contains(err.Error(), `function Digest: SOLOTICK_SPEC is`) {
+	if _, err := Read([]byte(`{"Resources":{"Digest":` + function("", `,"SOLOTICK_SPEC":"{\"leas\": 1}"`) + `}}`)); err == nil || !strings.Contains(err.Error(), `function Digest: invalid SOLOTICK_SPEC`) {
 		t.Errorf("invalid SOLOTICK_SPEC: %v", err)
 	}
 }
