@@ -187,6 +187,9 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 			}
 		}
 		t.classifyVariables(&j, f, tableName)
+		if j.Wrapped != nil { // in a Go job, solotick.Table accepts a name or an ARN
+			j.Notes = append(j.Notes, t.variableNotes(id, f, j)...)
+		}
 		jobs[name] = j
 	}
 	if len(jobs) == 0 && len(functions) > 0 {
