@@ -125,7 +125,7 @@ func (l *loader) findCode(c *command) error {
 		c.dir = filepath.Dir(path)
 		return err
 	case c.dir == "":
-		cause = "its code is not in a local directory"
+		cause = "the template has no local path to its code, which may be in S3"
 	case !exists(c.dir):
 		cause = "directory " + c.dir + " does not exist"
 	case c.needsBuild():

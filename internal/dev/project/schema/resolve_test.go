@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -134,4 +135,11 @@ func FuzzTrigger(f *testing.F) {
 			t.Errorf("two reads differ: %+v, %+v", first.Jobs, second.Jobs)
 		}
 	})
+}
+
+func TestTriggerRejectsUnquotedInput(t *testing.T) {
+	_, err := readTrigger(t, "{Arn: !Ref Job, Input: {days: 7}}", nil).Event(time.Time{})
+	if err == nil || !strings.Contains(err.Error(), `{"days":7}`) {
+		t.Errorf("got %v, want an error that shows the input", err)
+	}
 }

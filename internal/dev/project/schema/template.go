@@ -182,7 +182,7 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 			if _, taken := jobs[name]; taken || name == "" {
 				name = id
 				if f.FunctionName != nil {
-					j.Notes = append(j.Notes, "the local job and function are named after the logical ID, because FunctionName is not a unique literal")
+					j.Notes = append(j.Notes, "the local job and function are named after the logical ID, because FunctionName is an expression or is used twice")
 				}
 			}
 		}

@@ -178,6 +178,9 @@ func (t template) trigger(trigger Trigger, schedule, target map[string]any) Trig
 		}
 	}
 	trigger.Input, trigger.InputErr = t.property("input", input)
+	if name, _ := intrinsic(input); name == "" && literal[map[string]any](input) != nil {
+		trigger.InputErr = fmt.Errorf("invalid input %s: must be a string, so put the JSON in single quotes", encode(input))
+	}
 	_, trigger.InputErr = trigger.Event(time.Time{})
 	trigger.Off = errors.Join(expressionErr, zoneErr, stateErr)
 	return trigger
