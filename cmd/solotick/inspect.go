@@ -139,9 +139,8 @@ func newHistory(t *target) *cobra.Command {
 TIME column shows when the run ended.
 
 --from, --to and --limit select runs by tick rather than by end time, and --json
-sorts by tick. Text output is reordered by TIME, but an entry moves up by at
-most %d rows. A recent rerun of a very old tick may therefore be listed below
-runs that ended earlier.
+sorts by tick. Text output is sorted by TIME. If you rerun a tick that is more
+than %d rows back in the history, the rerun may appear too far down the list.
 
 The history is built from the events that runs publish. If an event is lost, its
 run is not listed. "solotick status" always shows the last run.`, operator.SortWindow),

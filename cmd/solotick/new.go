@@ -55,7 +55,7 @@ func newNew(c console) *cobra.Command {
 				return fmt.Errorf("cannot add a job to a CDK app's module: the jobs are in %s, so run %s first", jobs, shell.Line("cd", jobs))
 			}
 			if root != here {
-				return fmt.Errorf("this directory is inside the module in %s: run %s first to add a job to it, or leave the module to create a project", root, shell.Line("cd", root))
+				return fmt.Errorf("this directory is inside the Go module at %s: to add a job, run %s first; to create a project, change to a directory outside the module", root, shell.Line("cd", root))
 			}
 			source := starter.Source{Release: version.Own(version.Module)}
 			if source.Release == "" {

@@ -28,10 +28,12 @@ job is paused or the tick is already completed. If the job sets FinishWithin,
 the command shows progress until the tick is completed, a run fails, or solotick
 stops invoking the job.
 
-"--tick now" processes all work since the last completed tick. It uses the
-current minute as the tick, or the exact due time if a rate schedule is due in
-that minute. --from and --to run a range of ticks in order and stop at the first
-tick that does not complete.
+"--tick now" processes all work since the last completed tick. The tick is the
+start of the current minute. If a rate schedule is due during that minute, such
+as at 12:00:37, that time is used instead.
+
+--from and --to run a range of ticks in order and stop at the first tick that
+does not complete.
 
 Without --tick or --from, the run has no interval to process and completes no
 tick. The handler's tick is then the zero time in Go and null in other

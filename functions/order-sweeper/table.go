@@ -37,7 +37,7 @@ func (t table) placedBefore(ctx context.Context, before time.Time, pageSize int3
 		for pages.HasMorePages() {
 			page, err := pages.NextPage(ctx)
 			if err != nil {
-				yield("", fmt.Errorf("query index %s of table %q (%s) for open orders: %w", orders.IndexByStatus, t.name, ordersTableVariable, orders.Advised(err, ordersTableVariable)))
+				yield("", fmt.Errorf("query open orders (index %s, table %q from %s): %w", orders.IndexByStatus, t.name, ordersTableVariable, orders.Advised(err, ordersTableVariable)))
 				return
 			}
 			for _, item := range page.Items {

@@ -138,8 +138,8 @@ func (a account) install(flags ...string) (i installed) {
 	return i
 }
 
-// deploy deploys a tool's project once, with or without the solotick lines. The edits are pairs
-// of old and new text.
+// deploy deploys the test project of a tool such as SAM. If adopt is false, it first removes the
+// lines that enable solotick. The edits are pairs of old and new text.
 func (a account) deploy(tool string, adopt bool, edits ...string) {
 	a.Helper()
 	dir, source := filepath.Join(a.dir, tool, "project"), read(a.T, "testdata", tool, projects[tool])

@@ -129,7 +129,7 @@ func (inv *invocation) recordDelivery(p *wire.Progress) {
 	}
 }
 
-// rejection returns the outcome for an error from joinChain.
+// rejection converts an error from joinChain into the invocation's outcome and error.
 func (inv *invocation) rejection(err error) (Outcome, error) {
 	if outcome := inv.declined(err); outcome != "" {
 		return outcome, nil

@@ -49,7 +49,7 @@ func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
 	var all []time.Time
 	for t := times.Next(first.Add(-time.Millisecond)); !t.IsZero() && !t.After(last); t = times.Next(t) {
 		if len(all) == maxDates {
-			return nil, fmt.Errorf("%s is due more than %d times from %s to %s: shorten the range, for example to %s",
+			return nil, fmt.Errorf("%s is due more than %d times from %s to %s: end the range at %s or earlier",
 				spec.Name, maxDates, d.From, d.To, show.Moment(all[maxDates-1], zone))
 		}
 		all = append(all, t)

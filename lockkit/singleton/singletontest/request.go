@@ -134,7 +134,7 @@ func (s server) RoundTrip(req *http.Request) (resp *http.Response, err error) {
 	}
 	defer func() {
 		if v := recover(); v != nil {
-			resp, err = nil, fmt.Errorf("%w: the handler panicked: %v", errBroken, v)
+			resp, err = nil, fmt.Errorf("%w: the test server's HTTP handler panicked: %v", errBroken, v)
 		}
 	}()
 	in := req.Clone(req.Context())

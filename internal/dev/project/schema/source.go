@@ -44,7 +44,8 @@ type Layer struct {
 type Adoption struct {
 	Triggers  []Trigger
 	Installed bool // the template already adds the wrapper
-	// Source reports whether the template names a source directory for a managed runtime.
+	// Source is true if the template gives the function's source directory and the function does
+	// not use a custom runtime.
 	Source    bool
 	Retries   int               // retry limit for a failed asynchronous invocation
 	Variables map[string]string // the wrapper's settings
