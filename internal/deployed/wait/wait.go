@@ -8,6 +8,10 @@ import (
 
 // For sleeps for d. It returns false if ctx is canceled first.
 func For(ctx context.Context, d time.Duration) bool {
+	// Expired timers can crash the Go 1.26 race detector in a synctest bubble.
+	if d <= 0 {
+		return ctx.Err() == nil
+	}
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
