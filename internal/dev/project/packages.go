@@ -78,7 +78,7 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 	patterns := l.patterns()
 	for _, p := range patterns {
 		if strings.HasPrefix(p, "-") || strings.HasSuffix(p, ".go") || strings.TrimSpace(p) == "" {
-			return nil, nil, fmt.Errorf("invalid package %q: must be a directory such as ./functions/report, or a pattern such as ./...", p)
+			return nil, nil, fmt.Errorf("invalid package %q: must be a pattern such as ./... or a directory such as ./functions/report", p)
 		}
 	}
 	if _, err := exec.LookPath("go"); err != nil {
