@@ -1,0 +1,346 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// A Backfill runs ticks in order, even if they are completed. The observer does not continue a
+// forced run, so a Backfill invokes the job until each tick is finished. Scheduled ticks run
+// between those invocations.
+type Backfill struct {
+	RunRequest
+
+	// Ticks are the ticks to run, in ascending order.
+	Ticks []time.Time
+	// Unfinished is the rerun that an earlier command left unfinished, or nil. The job stores only
+	// one rerun, so the backfill discards it unless the caller calls Resume.
+	Unfinished *control.Rerun
+	// Skipped holds the items of a backfill from [PlanRetry].
+	Skipped []events.SkippedItem
+
+	client  *operator.Client
+	isRange bool
+	manual  time.Time // the element of Ticks that is not on the schedule, or zero
+	token   resumeToken
+	resumed bool // the token comes from an earlier command
+
+	unrecorded bool // the tick may have skipped more items than Skipped
+}
+
+// PlanBackfill prepares a backfill of the given ascending ticks, and changes nothing. The from
+// argument is the start of their range, or zero for a single tick. If resume is not empty, it must
+// be a result of [Backfill.Token]. With resend, the items of a loop get new idempotency keys. A
+// resumed backfill keeps its keys.
+func PlanBackfill(ctx context.Context, c *operator.Client, r RunRequest, ticks []time.Time, from time.Time, resend bool, resume string) (*Backfill, error) {
+	s, err := c.Look(ctx, r.Job.Spec.Name)
+	if err != nil {
+		return nil, err
+	}
+	b := &Backfill{RunRequest: r, client: c, Ticks: ticks, isRange: !from.IsZero(), resumed: resume != ""}
+	if b.token = (resumeToken{done: s.Tick}); b.resumed {
+		if b.token, err = parseResumeToken(resume); err != nil {
+			return nil, err
+		}
+	}
+	b.addManualTick(from)
+	b.token.id = cmp.Or(b.token.id, newRerunID(b.Ticks[0]))
+	if resend && !isResend(b.token.id) {
+		if b.resumed {
+			return nil, fmt.Errorf("--resend cannot be added to the rerun of --resume %s, which started without it", show.Quote(resume))
+		}
+		b.token.id = itemloop.ResendPrefix + b.token.id
+	}
+	if stored := unfinishedRerun(s); stored != nil && !b.owns(stored, b.Ticks[0]) {
+		b.Unfinished = stored
+	}
+	return b, nil
+}
+
+// owns reports whether a resumed backfill left the stored rerun unfinished.
+func (b *Backfill) owns(stored *control.Rerun, first time.Time) bool {
+	if stored.ID == "" { // an older function stores no ID
+		return b.resumed && b.sameTick(first, stored.Tick)
+	}
+	return stored.ID == b.token.id
+}
+
+// unfinishedRerun returns the job's rerun if it has progress that a new rerun would discard.
+func unfinishedRerun(s control.State) *control.Rerun {
+	if r := s.Rerun; r != nil && !r.Done && (r.Cursor != "" || r.Final) {
+		return r
+	}
+	return nil
+}
+
+// Token returns the value of --resume that continues this backfill.
+func (b *Backfill) Token() string { return b.token.String() }
+
+// CanResume reports whether the unfinished rerun stopped at one of the backfill's ticks, and has
+// finished those before it. Both must treat items in the same way.
+func (b *Backfill) CanResume() bool {
+	r := b.Unfinished
+	if r == nil || b.resumed || !slices.Equal(show.RerunFlags(r.ID), show.RerunFlags(b.token.id)) || !slices.ContainsFunc(b.Ticks, func(t time.Time) bool { return b.sameTick(t, r.Tick) }) {
+		return false
+	}
+	first, known := firstTickOf(r.ID)
+	return b.sameTick(b.Ticks[0], r.Tick) || known && !b.Ticks[0].Before(first)
+}
+
+// Resume makes the backfill continue the unfinished rerun. It requires [Backfill.CanResume].
+func (b *Backfill) Resume() {
+	b.token.id = cmp.Or(b.Unfinished.ID, b.token.id)
+}
+
+// Restart makes the backfill repeat the pages that the unfinished rerun has written.
+func (b *Backfill) Restart(ctx context.Context) error {
+	if b.Unfinished.ID != "" {
+		return nil // a run with another ID discards the cursor
+	}
+	s, err := b.look(ctx)
+	if err != nil || s.Cursor == "" || s.CursorTick.After(s.Tick) {
+		return err
+	}
+	if err := b.client.Controls.ClearCursor(ctx, s); err != nil {
+		return b.client.ExplainUpdate(err)
+	}
+	return nil
+}
+
+// FinishCommand returns a command line that finishes the tick of an unfinished rerun.
+func (b *Backfill) FinishCommand(r *control.Rerun) string {
+	args := slices.Concat([]string{"run", b.Job.Spec.Name, "--tick", r.Tick.UTC().Format(time.RFC3339Nano)}, show.RerunFlags(r.ID))
+	return b.FormatCommand(append(args, "--yes")...)
+}
+
+// sameTick reports whether a stored tick is the delivery of a due time. An EventBridge rule fires
+// at any second of its minute.
+func (b *Backfill) sameTick(due, stored time.Time) bool {
+	return stored.Equal(due) || b.Job.Adopted() && stored.After(due) && !stored.After(operator.EndOfPrecision(due))
+}
+
+func (b *Backfill) look(ctx context.Context) (control.State, error) {
+	s, err := b.client.Look(ctx, b.Job.Spec.Name)
+	return health.Lock(b.Job, s, b.client.Now()), err
+}
+
+// Run finishes one of the backfill's ticks. It returns the result of the tick's last invocation,
+// which is not [Ran.Done] if a run failed without progress or an operator stopped it.
+func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
+	s, err := b.look(ctx)
+	if err != nil {
+		return Ran{}, err
+	}
+	since := b.since(ctx, s, tick)
+	saved := false // an invocation has stored a cursor for the rerun of this tick
+	for n := 1; err == nil; n++ {
+		// A tick that is not completed needs no turn at first: it is the schedule's work too.
+		if n > 1 || mustForce(s, tick) {
+			if s, err = b.awaitTurn(ctx, tick); err != nil {
+				break
+			}
+		}
+		tick = b.uncoveredEnd(s, since, tick)
+		if note := b.finished(s, since, tick); note != "" {
+			return Ran{Job: b.Job.Spec.Name, Tick: tick, Outcome: string(singleton.Completed), note: note}, nil
+		}
+		var ran Ran
+		before := s
+		if mustForce(s, tick) {
+			ran, err = b.force(ctx, s, since, tick, saved)
+		} else {
+			ran, err = Run(ctx, b.client, b.RunRequest, tick)
+		}
+		if err != nil || ran.Done() {
+			ran.followed = ran.followed || err == nil && n > 1 // the result describes only the last invocation
+			return ran, err
+		}
+		if s, err = b.look(ctx); err != nil {
+			return ran, err
+		}
+		switch {
+		case ran.resumable() && advanced(before, s):
+			saved = mustForce(before, tick) && unfinishedRerun(s) != nil
+			b.reportProgress(s, ran, n)
+		case ran.resumable() && b.finished(s, since, tick) != "": // the observer has continued the failed run
+		case !ran.overtaken(before, s):
+			return ran, nil
+		case !wait.For(ctx, time.Second):
+			err = ctx.Err()
+		}
+	}
+	return Ran{}, err
+}
+
+// mustForce reports whether the job would reject the tick without force. A forced run also
+// repairs an invalid lock item.
+func mustForce(s control.State, tick time.Time) bool {
+	return !tick.After(s.Tick) || s.Tick.IsZero() && len(s.Faults) > 0
+}
+
+// finished explains why the tick needs no invocation, or returns "".
+func (b *Backfill) finished(s control.State, since, tick time.Time) string {
+	if r := s.Rerun; r != nil && r.ID == b.token.id {
+		if same := b.sameTick(tick, r.Tick); same && r.Done || !same && r.Tick.After(tick) {
+			return "was already rerun"
+		}
+	}
+	switch {
+	case !tick.After(b.token.done) || tick.After(s.Tick):
+	case s.Gap != nil && tick.After(s.Gap.From) && since.Before(s.Gap.To):
+		// Unless CatchUp cut off the tick, its run has covered a gap that comes from an upstream job.
+		if limit := b.Job.Spec.WithDefaults().CatchUp; b.Job.Spec.After != "" && (limit == 0 || !since.Before(s.Tick.Add(-limit))) {
+			return "is completed, but has a gap that `status` shows"
+		}
+	case b.sameTick(tick, s.Tick):
+		return "was completed by another run"
+	case b.Job.CatchesUp():
+		return "was covered by a newer tick"
+	}
+	return ""
+}
+
+// awaitTurn waits while the lock is held or a scheduled tick can run, and returns the job's state.
+func (b *Backfill) awaitTurn(ctx context.Context, tick time.Time) (control.State, error) {
+	reported := ""
+	for delay := firstPoll; ; delay = nextPoll(delay) {
+		s, err := b.look(ctx)
+		if err != nil {
+			return s, err
+		}
+		if !b.mustWait(s, tick) {
+			return s, nil
+		}
+		text := "Waiting for the run that holds the lock."
+		if len(s.Waiters) > 0 {
+			text = fmt.Sprintf("Waiting for tick %s, which runs first.", show.Moment(s.Waiters[0], operator.Zone(b.Job)))
+		}
+		if s.Chain != nil {
+			text = fmt.Sprintf("Waiting for tick %s: %s.", show.Moment(s.Chain.Tick, operator.Zone(b.Job)), show.Progress(s, b.client.Now()))
+		}
+		if text != reported {
+			reported = text
+			b.Report(text)
+		}
+		if !wait.For(ctx, delay) {
+			return s, ctx.Err()
+		}
+	}
+}
+
+func (b *Backfill) mustWait(s control.State, tick time.Time) bool {
+	now := b.client.Now()
+	if (len(s.Waiters) > 0 || mayWaitUnlisted(b.Job, s, now)) && !s.Rests { // a forced run does not take its place in that queue
+		return true
+	}
+	p := health.Phase(s, now)
+	if p == phase.Delayed && health.Worst(s, now).Stuck(now) {
+		// A tick that awaits a retry blocks a rerun only if it has partitions, or if both share a cursor.
+		return mustForce(s, tick) && (len(s.Partitions) > 0 || b.old)
+	}
+	return !s.Rests && (p == phase.Running || worthWaiting(s, now))
+}
+
+// mayWaitUnlisted reports whether a scheduled tick may be about to acquire the lock that the last run
+// has released. Only adopted functions list their waiting ticks on the lock item.
+func mayWaitUnlisted(j health.Job, s control.State, now time.Time) bool {
+	const longestPoll = 20 * time.Second // a waiting run polls at least every 15 seconds
+	if j.Spec.Policy != job.Wait || j.Spec.FinishWithin > 0 || j.Adopted() || j.Disabled || s.Prev == nil || now.Sub(s.Prev.Ended) > longestPoll {
+		return false
+	}
+	times, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
+	if err != nil {
+		return false
+	}
+	due := times.From(s.Tick).Last(s.Prev.Ended)
+	return due.After(s.Tick) && due.After(s.Prev.Tick) && now.Sub(due) < j.Window+cmp.Or(j.Spec.Timeout, job.DefaultTimeout)
+}
+
+// force invokes the job once for a completed tick. The saved argument is true if an earlier
+// invocation stored a cursor, which must still exist.
+func (b *Backfill) force(ctx context.Context, s control.State, since, tick time.Time, saved bool) (Ran, error) {
+	event := events.Tick{Time: tick, Source: events.KindManual, Force: true, Since: since, Rerun: b.token.id}
+	if b.old {
+		event.Rerun = ""
+	}
+	stored, zone := unfinishedRerun(s), operator.Zone(b.Job)
+	switch {
+	case stored != nil && stored.ID == "" && b.sameTick(tick, stored.Tick) && !isResend(b.token.id):
+		event.Rerun, event.Since = "", cmp.Or(stored.Since, event.Since) // only the same event resumes it
+	case stored != nil && stored.ID == b.token.id && b.sameTick(tick, stored.Tick):
+	case stored != nil && (b.Unfinished == nil || stored.ID != b.Unfinished.ID || !stored.Tick.Equal(b.Unfinished.Tick)):
+		// Two reruns would discard each other's cursors forever.
+		return Ran{}, fmt.Errorf("%s has an unfinished rerun of tick %s: wait for its command, or finish it with `%s`", b.Job.Spec.Name, show.Moment(stored.Tick, zone), b.FinishCommand(stored))
+	case saved:
+		return Ran{}, fmt.Errorf("another run or an operator discarded the cursor of tick %s, so resuming repeats that tick's pages", show.Moment(tick, zone))
+	}
+	if b.Retries() {
+		return b.retry(ctx, s, event)
+	}
+	ran, err := invoke(ctx, b.client, b.RunRequest, event, func() {
+		if b.old = true; b.Job.Spec.FinishWithin > 0 || s.Cursor != "" {
+			b.Warn("the function was built with an older solotick, in which a rerun loses its cursor to any scheduled tick: deploy it again before a long backfill")
+		}
+	})
+	if err == nil && ran.Done() && isResend(event.Rerun) { // an older layer ignores the ID
+		if s, err := b.look(ctx); err == nil && (s.Rerun == nil || s.Rerun.ID == "") {
+			b.Warn(resendUnsupported + "; the tick ran as without --resend")
+		}
+	}
+	return ran, err
+}
+
+func (b *Backfill) reportProgress(s control.State, ran Ran, invocations int) {
+	text := fmt.Sprintf("Tick %s: %s", show.Moment(ran.Tick, operator.Zone(b.Job)), show.Invocations(invocations))
+	cursor := s.Cursor
+	if r := unfinishedRerun(s); r != nil && b.sameTick(ran.Tick, r.Tick) {
+		cursor = r.Cursor
+	}
+	if cursor != "" {
+		text += "; cursor " + show.Short(show.Quote(cursor), 80)
+	}
+	if ran.Error != "" && ran.Outcome != string(singleton.OutOfTime) {
+		text += "; continuing after an error: " + ran.Error
+	}
+	b.Report(text)
+}
+
+// advanced reports whether the job, one of its partitions or a rerun has stored a new cursor.
+func advanced(before, after control.State) bool {
+	if r := unfinishedRerun(after); r != nil && (before.Rerun == nil || *r != *before.Rerun) {
+		return true
+	}
+	return slices.ContainsFunc(locksOf(after), func(l control.State) bool {
+		return l.Cursor != "" && l.CursorTick.After(after.Tick) && !slices.ContainsFunc(locksOf(before), func(old control.State) bool {
+			return old.Job == l.Job && old.Cursor == l.Cursor && old.CursorTick.Equal(l.CursorTick)
+		})
+	})
+}
+
+// KeptPosition reports whether a forced run of one of the ticks does only the work that the tick has left.
+func KeptPosition(ctx context.Context, c *operator.Client, j health.Job, ticks []time.Time) bool {
+	s, _ := c.Look(ctx, j.Spec.Name) // the backfill reports the error
+	return slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return u.Resumes && slices.ContainsFunc(ticks, u.Tick.Equal) })
+}
+
+// FromFirstPage makes a new backfill ignore the position of a tick that completed with work left.
+func (b *Backfill) FromFirstPage() {
+	if !isResend(b.token.id) { // a resend starts there anyway
+		b.token.id = itemloop.RestartPrefix + b.token.id
+	}
+}

@@ -1,0 +1,108 @@
+package dispatch
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/ops/diagnose"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Each poll reads every partition's lock, so the delay increases to limit the cost of a long wait.
+const firstPoll = 100 * time.Millisecond
+
+func nextPoll(delay time.Duration) time.Duration { return min(delay*5/4, 5*time.Second) }
+
+// follow waits while further invocations finish the tick of a manual run, and returns the tick's
+// outcome. It returns early if a run fails, or if the observer no longer continues the tick. The
+// before argument is the job's state before the manual run.
+func follow(ctx context.Context, c *operator.Client, r RunRequest, before control.State, ran Ran) (Ran, error) {
+	crashed := ran.Outcome == operator.NoOutcome || strings.HasPrefix(ran.Error, trigger.RuntimeExited)
+	if !ran.Tick.After(before.Tick) || !ran.continues() && !crashed {
+		return ran, nil
+	}
+	j, known, reported := r.Job, failedRuns(before), ""
+	isNew := func(owner string) bool { return !slices.Contains(known, owner) }
+	for delay := firstPoll; ; delay = nextPoll(delay) {
+		s, err := c.Look(ctx, j.Spec.Name)
+		if err != nil {
+			return ran, err
+		}
+		if crashed {
+			if s.Token == before.Token { // the function did not acquire the lock, so it may never start
+				return ran, nil
+			}
+			r.Report(fmt.Sprintf("Tick %s: the run crashed, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), ran.Error))
+			crashed, ran.Error = false, ""
+		}
+		if !s.Tick.Before(ran.Tick) || !worthWaiting(s, c.Now()) || slices.ContainsFunc(failedRuns(s), isNew) {
+			return conclude(ctx, c, r, s, ran), nil
+		}
+		died := ""
+		if health.Holder(s, c.Now()) == phase.Dead {
+			died = "; the run seems to have died, and the observer will retry it"
+		}
+		if progress := show.Progress(s, c.Now()) + died; progress != reported {
+			reported = progress
+			r.Report(fmt.Sprintf("Tick %s: %s", show.Moment(s.Chain.Tick, operator.Zone(j)), show.Chain(s, c.Now())+died))
+		}
+		if !wait.For(ctx, delay) {
+			return ran, ctx.Err()
+		}
+	}
+}
+
+// worthWaiting reports whether a command should wait for the job's unfinished tick. After the
+// FinishWithin period, it does not wait for a last retry, because the observer may be down.
+func worthWaiting(s control.State, now time.Time) bool {
+	return health.Continues(s, now) && (!s.Chain.Expired(now) || health.Phase(s, now) == phase.Running)
+}
+
+// conclude replaces the outcome of a tick's first invocation with the outcome of the tick.
+func conclude(ctx context.Context, c *operator.Client, r RunRequest, s control.State, ran Ran) Ran {
+	f := diagnose.Facts(c, r.Job, r.FormatCommand)
+	f.State, f.Now, f.Tick = s, c.Now(), ran.Tick
+	if s.Tick.Before(ran.Tick) && s.Chain != nil {
+		// Explain the unfinished tick, which may be an earlier tick that blocks the requested one.
+		f.Tick = s.Chain.Tick
+	}
+	diagnosis := diagnose.ExplainTick(ctx, c, f, nil)
+	ran.Outcome, ran.Why, ran.followed = string(diagnosis.Reason), &diagnosis, true
+	// A tick with work left is completed too, as it is if it needs only one invocation.
+	leftWork := slices.ContainsFunc(diagnosis.Notices, func(n health.Notice) bool { return n.Kind == health.WorkLeft })
+	if (diagnosis.Reason.Ran() || leftWork) && !s.Tick.Before(ran.Tick) {
+		ran.Outcome, ran.Why, ran.skipped = string(singleton.Completed), nil, diagnosis.Skipped
+	}
+	return ran
+}
+
+// locksOf returns the lock states of a job and of its unfinished partitions.
+func locksOf(s control.State) []control.State {
+	locks := []control.State{s}
+	for _, p := range s.Partitions {
+		if p.Status != control.PartitionDone {
+			locks = append(locks, p.State)
+		}
+	}
+	return locks
+}
+
+// failedRuns returns the owner IDs of the failed runs that await a retry. It omits crashes.
+func failedRuns(s control.State) (owners []string) {
+	for _, l := range locksOf(s) {
+		if r := l.Prev; !l.Held() && r != nil && r.Tick.After(s.Tick) && singleton.Outcome(r.Outcome).Err() && !strings.HasPrefix(r.Err, trigger.RuntimeExited) {
+			owners = append(owners, r.Owner)
+		}
+	}
+	return owners
+}

@@ -1,0 +1,128 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// addManualTick adds the last completed tick to a range if it is between two due times. The next
+// tick needs no force and starts there, so no other run would repeat the work before that tick.
+func (b *Backfill) addManualTick(from time.Time) {
+	done := b.token.done
+	next := slices.IndexFunc(b.Ticks, done.Before)
+	if !b.isRange || !b.Job.CatchesUp() || next < 0 || done.Before(from) {
+		return
+	}
+	if due := b.client.PreviousTick(b.Job, b.Ticks[next]); due.Before(done) && !b.sameTick(due, done) {
+		b.manual, b.Ticks = done, slices.Insert(slices.Clone(b.Ticks), next, done)
+	}
+}
+
+// since returns the start of a tick's interval, which is normally the previous tick. A single tick
+// also covers a gap that ends at it, and the items that it skipped. If the result is zero, the
+// function chooses the start.
+func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) time.Time {
+	due := tick
+	if tick.Equal(b.manual) {
+		due = b.Ticks[slices.IndexFunc(b.Ticks, tick.Before)]
+	}
+	since := b.client.PreviousTick(b.Job, due)
+	if a := b.Job.Found; a != nil {
+		since, tick = b.client.DeliveredTick(ctx, a, s, since), b.client.DeliveredTick(ctx, a, s, tick)
+	}
+	if b.isRange {
+		return since
+	}
+	if g := s.Gap; g != nil && g.To.Equal(tick) && !g.From.IsZero() {
+		return g.From
+	}
+	if start := b.startOfSkips(ctx, tick); !start.IsZero() && start.Before(since) {
+		b.Report(fmt.Sprintf("The tick skipped items, so the rerun covers its original interval, from %s.", show.Moment(start, operator.Zone(b.Job))))
+		return start
+	}
+	return since
+}
+
+// uncoveredEnd returns the end of the interval that remains to be run. That is the tick, unless a
+// newer tick has covered the interval's last part since the backfill started.
+func (b *Backfill) uncoveredEnd(s control.State, since, tick time.Time) time.Time {
+	covered := tick.After(b.token.done) && !tick.After(s.Tick) && b.Job.CatchesUp()
+	if g := s.Gap; covered && g != nil && g.To.After(b.token.done) && since.Before(g.To) && g.To.Before(tick) {
+		return g.To
+	}
+	return tick
+}
+
+// startOfSkips returns the start of the longest interval in which a tick skipped items. It returns
+// zero if the tick's latest completion lists no skipped items, or the history is unavailable.
+func (b *Backfill) startOfSkips(ctx context.Context, tick time.Time) (start time.Time) {
+	if b.client.History == nil {
+		return start
+	}
+	entries, _ := b.client.History.List(ctx, b.Job.Spec.Name, history.Query{From: tick, To: tick}) // the result names any item that stays skipped
+	var latest events.RunEnded
+	for _, e := range entries {
+		r, is := e.Detail.(events.RunEnded)
+		if !is || r.Outcome != string(singleton.Completed) || !cmp.Or(r.RunsTick, tick).Equal(tick) {
+			continue
+		}
+		if r.Token > latest.Token {
+			latest = r
+		}
+		since := cmp.Or(r.Since, time.Unix(1, 0)) // an event cannot ask for an interval without a start
+		if len(r.Skipped) > 0 && (start.IsZero() || since.Before(start)) {
+			start = since
+		}
+	}
+	if len(latest.Skipped) == 0 {
+		return time.Time{}
+	}
+	return start
+}
+
+// StartAt prepares a job that has never completed a tick for a range that begins with the given
+// tick. It makes the first interval start at the previous tick. Otherwise the first run would also
+// process older data. If that is not possible, StartAt warns.
+func StartAt(ctx context.Context, c *operator.Client, r RunRequest, first time.Time) error {
+	if err := checkUpstream(ctx, c, r, first); err != nil {
+		return err
+	}
+	if err := skipBefore(ctx, c, r, first); err != nil {
+		return err
+	}
+	return awaitUpstreamTick(ctx, c, r, first)
+}
+
+func skipBefore(ctx context.Context, c *operator.Client, r RunRequest, first time.Time) error {
+	previous := c.PreviousTick(r.Job, first)
+	if !r.Job.CatchesUp() || previous.IsZero() {
+		return nil
+	}
+	s, err := c.Look(ctx, r.Job.Spec.Name)
+	if err != nil || !s.Tick.IsZero() || s.Rests || len(s.Faults) > 0 {
+		return err
+	}
+	if s.Cursor != "" || s.Chain != nil {
+		err = errors.New("the job has already started its first tick")
+	} else if _, err = c.Controls.Skip(ctx, s, previous); err != nil { // the write fails if a run has started since Look
+		err = c.ExplainUpdate(err)
+	}
+	start := show.Moment(previous, operator.Zone(r.Job))
+	if err != nil {
+		r.Warn(fmt.Sprintf("the first run can include data from before %s: %v", start, err))
+	} else {
+		r.Report(fmt.Sprintf("%s has never completed a tick, so its first interval starts at %s.", r.Job.Spec.Name, start))
+	}
+	return ctx.Err()
+}

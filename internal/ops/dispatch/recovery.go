@@ -1,0 +1,224 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// ConcurrentRuns limits the runs of [RunDue], so that they do not overload a table that has
+// just recovered, or the systems that the jobs share.
+const ConcurrentRuns = 10
+
+// DueTick is a job's newest due tick, which no run has completed. Its JSON field names are stable.
+type DueTick struct {
+	Job    string    `json:"job" doc:"job name"`
+	Tick   time.Time `json:"tick,omitzero" doc:"the newest due time; absent if it is unknown"`
+	Reason string    `json:"not_run" doc:"reason code: attempted, paused, stopped, disabled, constant_input, after, unverified, blocked, running, delivering, expired or interrupted"`
+	Text   string    `json:"text" doc:"the reason in words"`
+
+	job   health.Job
+	event events.Tick
+	delay time.Duration // until Lambda no longer retries the trigger's event
+}
+
+// Name returns the job's name for messages.
+func (d DueTick) Name() string { return d.job.Name() }
+
+// Due formats the tick in the job's time zone.
+func (d DueTick) Due() string {
+	if d.Tick.IsZero() {
+		return "unknown"
+	}
+	return show.Moment(d.Tick, operator.Zone(d.job))
+}
+
+// DueTicks returns the jobs whose newest due tick is not completed. A tick can run if its Reason is
+// empty. DueTicks fails if a lock cannot be read.
+func DueTicks(ctx context.Context, c *operator.Client, jobs []health.Job) (all []DueTick, _ error) {
+	if c.Stack == "" {
+		return nil, errors.New("--due cannot be used with --table, because a table has no schedules or functions: use --stack")
+	}
+	errs := make([]error, len(jobs))
+	for _, d := range wait.Each(jobs, operator.ConcurrentReads, func(i int, j health.Job) (d DueTick) {
+		d, errs[i] = dueTick(ctx, c, j)
+		return d
+	}) {
+		if d.Job != "" {
+			all = append(all, d)
+		}
+	}
+	return all, cmp.Or(ctx.Err(), cmp.Or(errs...))
+}
+
+// dueTick returns the zero value if the job has nothing to do.
+func dueTick(ctx context.Context, c *operator.Client, j health.Job) (DueTick, error) {
+	lock, err := c.Look(ctx, j.Spec.Name)
+	if _, invalid := errors.AsType[*lockkit.NotALockError](err); err != nil && !invalid {
+		return DueTick{}, err
+	}
+	j = j.WithLockError(err)
+	due, _ := c.DueTimes(ctx, j, lock) // an invalid schedule has no known tick
+	if due.Unknown != nil {
+		return DueTick{}, due.Unknown
+	}
+	now := c.Now()
+	r, watched := c.AssessAlone(ctx, j, lock, &due, now)
+	tick := due.At(time.Time{}, now).Tick
+	first := tick // the earliest time that the trigger can give this tick
+	if _, rate := due.Schedule.Every(); rate && isRule(j) && !tick.IsZero() {
+		first = tick.Add(-withinMinute)
+	}
+	if tick.After(now) || !tick.IsZero() && !r.Done.Before(first) || j.Spec.Schedule == "" && j.Spec.After == "" {
+		return DueTick{}, nil
+	}
+	d := DueTick{Job: j.Spec.Name, Tick: tick, job: j}
+	if d.Reason, d.Text = unsuited(j, r, tick); d.Reason == "" {
+		d.Reason, d.Text = attempted(j, r, first)
+	}
+	switch started := health.LastStart(lock); {
+	case d.Reason != "":
+	case (j.Found != nil || watched.Rhythm != "") && (watched.Rhythm != j.Entry().Fingerprint() || !tick.After(watched.Changed)):
+		d.Reason, d.Text = "unverified", "the observer had not seen its current schedule when the tick was due"
+	case !tick.After(r.Since):
+		d.Reason, d.Text = "paused", "the tick was due before its last pause ended"
+	case j.Found != nil && j.Found.Function.Qualifier != "": // the observer cannot record a move during an outage either
+		d.Reason, d.Text = "unverified", "Lambda does not say when its alias or version was changed, so the tick may have run without the lock: check its log, then use run --tick"
+	case started.IsZero() || started.Before(j.Deployed):
+		d.Reason, d.Text = "unverified", "no run has acquired the lock since its last deployment, so the tick may have run without the lock"
+	default:
+		d = d.withEvent(now)
+	}
+	return d, nil
+}
+
+// unsuited says why a job's state or settings rule out a run of its newest due tick.
+func unsuited(j health.Job, r health.Report, tick time.Time) (reason, text string) {
+	switch last := health.LastRun(r.Lock); {
+	case r.Paused:
+		return "paused", "it was paused by " + r.Lock.Paused.By
+	case r.Disabled:
+		return "disabled", "its trigger is disabled"
+	case j.Problem != "" || r.Lock.Rests:
+		return "blocked", cmp.Or(j.Problem, r.Failure)
+	case j.Spec.After != "":
+		return "after", "the observer starts it after its upstream jobs"
+	case j.Tickless:
+		return "constant_input", "its trigger sends a constant input, so the lock cannot prevent a second run"
+	case tick.IsZero():
+		return "unverified", "no scheduled run is recorded, so the due times of its rate are unknown"
+	case r.Phase == phase.Stopped, last.Outcome == string(singleton.Stopped) && !last.Ended.Before(tick):
+		return "stopped", "its run was stopped"
+	}
+	return "", ""
+}
+
+// attempted reports whether the lock shows that a tick has arrived, or may have.
+func attempted(j health.Job, r health.Report, tick time.Time) (reason, text string) {
+	s, last := r.Lock, health.LastRun(r.Lock)
+	reached := func(t time.Time) bool { return !t.Before(tick) }
+	switch {
+	case reached(last.Tick), reached(s.Pending), slices.ContainsFunc(s.Waiters, reached), s.Chain != nil && reached(s.Chain.Tick):
+		return "attempted", "a run of the tick has started or is waiting for the lock"
+	case reached(last.Started): // the lock keeps only the newest runs
+		return "attempted", "another run has started since the tick was due, and may hide a run of the tick"
+	case r.Phase == phase.Running:
+		return "running", "an earlier run is in progress: repeat the command after it ends"
+	case reached(last.Ended) && slices.Contains([]job.Policy{job.SkipWhenAlive, job.SkipAtOnce}, j.Spec.WithDefaults().Policy) && j.Spec.FinishWithin == 0:
+		return "attempted", "its overlap policy skips a tick that is due during a run"
+	}
+	return "", ""
+}
+
+// withinMinute is the most that two times in one minute can differ. A rule fires at any second.
+const withinMinute = time.Minute - time.Second
+
+// retryGap is the longest delay between Lambda's attempts, plus a minute for delivery.
+const retryGap = 3 * time.Minute
+
+// withEvent chooses the event and when to send it, so that the tick runs once even if Lambda still has
+// the trigger's own event. A schedule's tick is exact, so the lock rejects whichever event comes second.
+//
+// A rule's tick includes the unknown second at which the rule fired. The event gets the minute's last
+// second, so that it supersedes the rule's event under every release. It could then also follow the
+// rule's event as a newer tick, so it is not sent until a pending retry must have started.
+func (d DueTick) withEvent(now time.Time) DueTick {
+	j, age := d.job, now.Sub(d.Tick)
+	d.event = events.Tick{Time: d.Tick, Source: events.KindManual}
+	if isRule(j) {
+		retried := j.Spec
+		retried.Retries = job.MaxRetries // the Spec of a long job has none
+		d.event.Source, d.delay = events.KindRule, min(overdue.Takes(retried, 0)-age, retryGap)
+		if !j.NeedsDelivered() { // the due times of a rate already have the rule's second
+			d.event.Time = d.Tick.Add(withinMinute)
+		}
+	}
+	switch {
+	case age < j.Window+time.Minute:
+		d.Reason, d.Text = "delivering", "the tick has just become due, so its trigger may still deliver it"
+	case j.Spec.MaxAge > 0 && age > j.Spec.MaxAge:
+		d.Reason, d.Text = "expired", "the tick is older than its MaxAge"
+	}
+	return d
+}
+
+// Delay returns how long [RunDue] waits for Lambda's retries before it runs the last of the ticks.
+func Delay(ticks []DueTick) (longest time.Duration) {
+	for _, d := range ticks {
+		longest = max(longest, d.delay)
+	}
+	return longest
+}
+
+// RunDue runs ticks from [DueTicks] concurrently and without force. It does not wait for later
+// invocations of a job with FinishWithin. It calls onRun after each invocation, one call at a time.
+//
+// It reads each lock again just before the invocation, and returns the ticks that it did not run
+// and that are still not completed. After ctx is canceled, it starts no further run.
+func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTick, onRun func(health.Job, Ran, error)) []DueTick {
+	var mu sync.Mutex
+	began := time.Now()
+	ticks = slices.SortedStableFunc(slices.Values(ticks), func(a, b DueTick) int { return cmp.Compare(max(a.delay, 0), max(b.delay, 0)) })
+	left := wait.Each(ticks, ConcurrentRuns, func(_ int, confirmed DueTick) DueTick {
+		wait.For(ctx, confirmed.delay-time.Since(began))
+		d, err := dueTick(ctx, c, confirmed.job)
+		switch {
+		case ctx.Err() != nil:
+			confirmed.Reason, confirmed.Text = "interrupted", "the command was interrupted"
+			return confirmed
+		case err == nil && d.Reason == "" && d.Job != "" && !d.Tick.Equal(confirmed.Tick):
+			d.Reason, d.Text = "delivering", "a newer tick has become due: repeat the command"
+			return d
+		case err == nil && (d.Reason != "" || d.Job == ""):
+			return d
+		}
+		request, ran := r, Ran{}
+		if request.Job = confirmed.job; err == nil {
+			ran, err = invoke(ctx, c, request, d.event, nil)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		onRun(confirmed.job, ran, err)
+		return DueTick{}
+	})
+	return slices.DeleteFunc(left, func(d DueTick) bool { return d.Job == "" })
+}
+
+// isRule reports whether an EventBridge rule triggers an adopted job.
+func isRule(j health.Job) bool {
+	return j.Found != nil && j.Trigger.ARN != "" && !j.Trigger.Scheduler()
+}

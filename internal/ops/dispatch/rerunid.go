@@ -1,0 +1,64 @@
+package dispatch
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// newRerunID returns an ID that records the first tick of its rerun. A later command can then
+// tell which ticks an unfinished rerun has finished, although the lock stores only the latest.
+func newRerunID(first time.Time) string {
+	return strconv.FormatInt(first.UnixMilli(), 36) + "-" + strings.ToLower(rand.Text()[:8])
+}
+
+const resendUnsupported = "the function or its layer is too old for --resend: deploy it again with this version of solotick"
+
+var errResendUnsupported = errors.New(resendUnsupported + "; nothing was run")
+
+// isResend reports whether a rerun with this ID gives its items new idempotency keys.
+func isResend(id string) bool { return strings.HasPrefix(id, itemloop.ResendPrefix) }
+
+// firstTickOf returns the tick in an ID from newRerunID. It reports false for any other ID.
+func firstTickOf(id string) (time.Time, bool) {
+	for _, prefix := range []string{itemloop.RestartPrefix, itemloop.RetryPrefix, itemloop.ResendPrefix} {
+		id = strings.TrimPrefix(id, prefix)
+	}
+	first, random, _ := strings.Cut(id, "-")
+	ms, err := strconv.ParseInt(first, 36, 64)
+	return time.UnixMilli(ms).UTC(), err == nil && ms > 0 && len(random) == 8
+}
+
+// A resumeToken holds everything that a command needs to continue an interrupted rerun.
+type resumeToken struct {
+	id string // see events.Tick.Rerun
+	// done is the last completed tick when the rerun started, or zero. Newer ticks must run only
+	// once, so they are not repeated if a scheduled tick covers them first.
+	done time.Time
+}
+
+func (t resumeToken) String() string {
+	return t.id + "." + strconv.FormatInt(max(t.done.UnixMilli(), 0), 36)
+}
+
+func parseResumeToken(text string) (resumeToken, error) {
+	dot := strings.LastIndexByte(text, '.')
+	ms, err := strconv.ParseInt(text[dot+1:], 36, 64)
+	if err != nil || ms < 0 || dot < 1 || dot > maxRerunID || !utf8.ValidString(text) {
+		return resumeToken{}, fmt.Errorf("invalid --resume %s: must be the value that an interrupted command printed", show.Quote(text))
+	}
+	t := resumeToken{id: text[:dot]}
+	if ms > 0 {
+		t.done = time.UnixMilli(ms).UTC()
+	}
+	return t, nil
+}
+
+const maxRerunID = 64 // see events.Tick.Rerun

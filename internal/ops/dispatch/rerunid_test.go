@@ -1,0 +1,39 @@
+package dispatch
+
+import (
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+)
+
+func FuzzResumeTokenRoundTrip(f *testing.F) {
+	f.Add(int64(1767322800000), int64(0))
+	f.Add(int64(1), int64(1767322800123))
+	f.Fuzz(func(t *testing.T, firstMS, doneMS int64) {
+		const limit = 1 << 45
+		first := time.UnixMilli(firstMS&(limit-1) + 1).UTC()
+		want := resumeToken{id: newRerunID(first)}
+		if doneMS &= limit - 1; doneMS > 0 {
+			want.done = time.UnixMilli(doneMS).UTC()
+		}
+		got, err := parseResumeToken(want.String())
+		if at, known := firstTickOf(got.id); err != nil || got != want || !known || !at.Equal(first) {
+			t.Errorf("%s: %+v with first tick %s, %v", want, got, at, err)
+		}
+	})
+}
+
+// A token that is accepted must not fail later, after some ticks have run.
+func FuzzResumeTokenHasValidID(f *testing.F) {
+	for _, text := range []string{"", ".", "a.0", "a.b.c", "\xff.1", "a.-1", "a.zzzzzzzzzzzzzzzz"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		token, err := parseResumeToken(text)
+		now := time.Now().Truncate(time.Second)
+		if invalid := (events.Tick{Time: now, Force: true, Rerun: token.id}).Check(now); err == nil && (invalid != nil || token.id == "") {
+			t.Errorf("%q was accepted: %v", text, invalid)
+		}
+	})
+}

@@ -1,0 +1,178 @@
+package dispatch
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Ran is the result of a manual run. Its JSON field names are stable.
+type Ran struct {
+	Job       string            `json:"job" doc:"job name"`
+	Tick      time.Time         `json:"tick,omitzero" doc:"the due time"`
+	Outcome   string            `json:"outcome" doc:"the run's outcome, such as completed, duplicate or error. For a tick that took several invocations, this is a reason code from solotick why"`
+	Error     string            `json:"error,omitempty" doc:"why the run failed"`
+	RequestID string            `json:"request_id,omitempty" doc:"Lambda request ID"`
+	Result    *singleton.Result `json:"result,omitempty" doc:"result of the first invocation (Go type singleton.Result); absent if the run failed"`
+	Response  json.RawMessage   `json:"response,omitempty" doc:"return value of a non-Go handler"`
+	Why       *why.Diagnosis    `json:"why,omitempty" doc:"output of solotick why, if the run crashed while holding the lock or later invocations did not finish the tick"`
+	Warning   string            `json:"warning,omitempty" doc:"nonfatal error"`
+	Notices   []health.Notice   `json:"notices,omitempty" doc:"work that the completed tick may lack, as in the status output"`
+
+	followed bool                 // the tick took several invocations
+	note     string               // why the tick needed no invocation
+	skipped  []events.SkippedItem // the items that the completed tick skipped
+}
+
+// Done reports whether the run completed.
+func (r Ran) Done() bool { return r.Outcome == string(singleton.Completed) }
+
+// Invocation is the response to a function invocation.
+type Invocation struct {
+	Payload   []byte // the return value, or Lambda's error document
+	Failed    string // Lambda's FunctionError; empty on success
+	Log       []byte // the last 4 KB of the log
+	RequestID string
+	Warning   string // a nonfatal error, such as a failure to publish an event
+
+	ran *Ran // the result, if the payload does not contain it
+}
+
+// result parses the response. Outcome is empty if the response is not a run result.
+func (a Invocation) result() Ran {
+	if a.ran != nil {
+		return *a.ran
+	}
+	if a.Failed != "" {
+		var body struct{ ErrorMessage string }
+		if json.Unmarshal(a.Payload, &body) != nil || body.ErrorMessage == "" {
+			body.ErrorMessage = a.Failed
+		}
+		outcome, cause := operator.OutcomeOf(body.ErrorMessage)
+		return Ran{Outcome: outcome, Error: cause}
+	}
+	var body struct {
+		singleton.Result
+		Response *json.RawMessage // added by the wrapper if the handler returned a value
+	}
+	if json.Unmarshal(a.Payload, &body) != nil {
+		return Ran{}
+	}
+	ran := Ran{Outcome: string(body.Outcome), Result: &body.Result}
+	if ran.Done() {
+		ran.skipped = body.Skipped
+	}
+	if body.Response != nil {
+		ran.Response = *body.Response
+	}
+	return ran
+}
+
+// Text describes the outcome. It includes the tick's date, because the user may have entered
+// only a time of day.
+func (r Ran) Text(zone *time.Location) string {
+	words, res := show.In(zone), r.Result
+	if res == nil || r.followed {
+		res = &singleton.Result{Outcome: singleton.Outcome(r.Outcome), Tick: r.Tick, Error: r.Error}
+		if r.Outcome == operator.NoOutcome {
+			res.Outcome = singleton.Failed
+		}
+	}
+	name := cmp.Or(r.Job, res.Job)
+	if !res.Tick.IsZero() {
+		name += " tick " + words.Tick(res.Tick)
+	}
+	verb, because := words.Outcome(*res)
+	verb = cmp.Or(r.note, verb)
+	if cause, dropped := strings.CutPrefix(res.Error, trigger.NotRun); dropped {
+		verb, because, res = "was not run", cause, &singleton.Result{Outcome: res.Outcome}
+	}
+	text := name + " " + verb
+	if because != "" {
+		text += " because " + because
+	}
+	if res.Outcome == singleton.Completed && res == r.Result {
+		text += fmt.Sprintf(" after %s (token %d)", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
+	}
+	if res.Error != "" {
+		text += ": " + res.Error
+	}
+	text += "."
+	if len(r.skipped) > 0 {
+		text += " It " + show.Skipped(r.skipped) + "."
+	}
+	if r.Response != nil && !r.followed {
+		text += " It returned " + show.Short(show.CleanJSON(r.Response), 300) + "." // --json prints the full value.
+	}
+	if res.Outcome == singleton.Paused {
+		text += " Resume the job first."
+	}
+	return text
+}
+
+// adoptedResult converts an adopted function's response to a run result. If the response is the
+// handler's own return value instead of a solotick result, the run completed.
+func adoptedResult(lock string, tick time.Time, out Invocation, after control.State) Ran {
+	ran := out.result()
+	last := cmp.Or(after.Prev, &control.Record{})
+	recorded := out.RequestID != "" && last.RequestID == out.RequestID && !last.Ended.IsZero() && !after.Held()
+	switch {
+	case out.Failed != "" && recorded && singleton.Outcome(last.Outcome).Err():
+		ran.Outcome = last.Outcome
+		return ran
+	case out.Failed != "", ran.Result != nil && ran.Result.Job == lock:
+		return ran
+	}
+	ran = Ran{Outcome: string(singleton.Completed)}
+	if json.Valid(out.Payload) && string(out.Payload) != "null" {
+		ran.Response = out.Payload
+	}
+	if recorded {
+		ran.Result = &singleton.Result{
+			Job: lock, Tick: tick, Outcome: singleton.Completed, Marked: !tick.IsZero(), Token: after.Token,
+			WorkedMS: last.Ended.Sub(last.Started).Milliseconds(), RequestID: out.RequestID,
+		}
+	}
+	return ran
+}
+
+// continues reports whether the outcome means that another invocation handles the requested tick,
+// for example because the tick was queued or needs more time.
+func (r Ran) continues() bool {
+	outcomes := []singleton.Outcome{singleton.Continued, singleton.Queued, singleton.Duplicate, singleton.Superseded}
+	return slices.Contains(outcomes, singleton.Outcome(r.Outcome))
+}
+
+// Followed reports whether the tick took further invocations. If those invocations did not
+// complete the tick, r.Why explains the cause.
+func (r Ran) Followed() bool { return r.followed }
+
+// resumable reports whether the run ended early, and not because an operator intervened.
+func (r Ran) resumable() bool {
+	return slices.Contains([]singleton.Outcome{singleton.Continued, singleton.OutOfTime, singleton.Failed, operator.NoOutcome}, singleton.Outcome(r.Outcome))
+}
+
+// overtaken reports whether another run got the lock, or completed a newer tick, before this run.
+func (r Ran) overtaken(before, after control.State) bool {
+	if r.followed {
+		return after.Tick.After(r.Tick) && (after.Gap == nil || !after.Gap.To.Equal(r.Tick)) // not after `progress --skip`
+	}
+	declined := []singleton.Outcome{singleton.Skipped, singleton.Queued, singleton.Duplicate, singleton.Superseded}
+	raced := after.Held() || after.Token != before.Token || after.Chain != nil
+	return raced && slices.Contains(declined, singleton.Outcome(r.Outcome)) || len(after.Partitions) > 0 && len(before.Partitions) == 0
+}
+
+// Accepted reports whether the tick is completed, or will be without another request.
+func (r Ran) Accepted() bool { return r.Done() || r.continues() }

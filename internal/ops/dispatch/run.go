@@ -1,0 +1,197 @@
+// Package dispatch invokes deployed functions for an operator: one tick, a backfill or all due ticks.
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/aws/smithy-go"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// RunRequest describes an operator's request to run a deployed job.
+type RunRequest struct {
+	Job           health.Job
+	By, Reason    string // recorded in the history
+	FormatCommand func(args ...string) string
+	Report, Warn  func(text string) // receive progress and warnings
+
+	old bool // the function rejects or ignores rerun IDs
+}
+
+// Run invokes a job's function for a tick, which may be zero, and records who requested the run.
+// If the job has FinishWithin, Run waits until the tick is completed or cannot continue. A failed
+// run is reported in Ran. After an error, the outcome is unknown.
+func Run(ctx context.Context, c *operator.Client, r RunRequest, tick time.Time) (Ran, error) {
+	event := events.Tick{Time: tick, Source: events.KindManual}
+	if r.Job.Spec.FinishWithin == 0 {
+		return invoke(ctx, c, r, event, nil)
+	}
+	before, err := c.Look(ctx, r.Job.Spec.Name)
+	if err != nil {
+		return Ran{}, err
+	}
+	ran, err := invoke(ctx, c, r, event, nil)
+	if err != nil {
+		return ran, err
+	}
+	return follow(ctx, c, r, before, ran)
+}
+
+// invoke invokes the job's function once. If the function rejects the tick's rerun ID, invoke calls
+// onOld before it retries without the ID.
+func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.Tick, onOld func()) (ran Ran, err error) {
+	j := r.Job
+	if tick.Time, err = manualTick(ctx, c, j, tick.Time); err != nil {
+		return Ran{}, err
+	}
+	if err := checkUpstream(ctx, c, r, tick.Time); err != nil {
+		return Ran{}, err
+	}
+	if j.Found != nil {
+		return invokeAdopted(ctx, c, r, tick, onOld)
+	}
+	input, err := tickInput(j, tick)
+	if err != nil {
+		return Ran{}, err
+	}
+	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) { return sendTick(ctx, c, j, tick, input, onOld) })
+	ran = out.result()
+	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
+	if err == nil && ran.Outcome == "" {
+		err = fmt.Errorf("function %s did not return a run result: check that the function is a solotick job", j.Function)
+	}
+	return ran, err
+}
+
+// manualTick returns the tick to send for a manual run. An adopted function receives the tick in a
+// schedule event, whose time has no fractional seconds, so its tick is always a whole second.
+func manualTick(ctx context.Context, c *operator.Client, j health.Job, requested time.Time) (time.Time, error) {
+	switch {
+	case !j.Adopted() || j.Tickless:
+		return requested, nil
+	case requested.IsZero():
+		return trigger.AwaitTick(ctx, c.Now())
+	}
+	return requested.Truncate(time.Second), nil
+}
+
+// CheckTicks returns an error if a manual run of the job cannot select a tick.
+func CheckTicks(c *operator.Client, j health.Job) error {
+	if j.Tickless {
+		return fmt.Errorf("the trigger of %s sends a constant input with no tick: omit --tick, --from and --force", j.Name())
+	}
+	return nil
+}
+
+// runManually calls the run function and records who requested the run, why, and the outcome. It
+// publishes one event at the start, so a record exists even if the CLI is killed, and one at the
+// end. A failure to publish does not prevent the run.
+func runManually(ctx context.Context, c *operator.Client, j health.Job, tick events.Tick, by, reason string, run func() (Invocation, error)) (Invocation, error) {
+	if isResend(tick.Rerun) {
+		reason = operator.WithFlag("--resend", reason)
+	}
+	request := events.ControlChanged{
+		Header: events.Header{Job: j.Spec.Name, Tick: tick.Time, At: c.Now()}, Control: events.ControlRun, ControlID: rand.Text(), By: by, Why: reason, Forced: tick.Force,
+	}
+	var recordErr error
+	var first sync.WaitGroup
+	first.Go(func() { recordErr = c.Record(ctx, request) })
+	out, err := run()
+	first.Wait()
+	// Record an outcome only if Lambda responded. After a network error, the function may still be
+	// running.
+	if _, rejected := errors.AsType[smithy.APIError](err); err == nil || rejected {
+		recordErr = c.Record(ctx, withResponse(request, out, err))
+	}
+	if recordErr != nil {
+		out.Warning = "the request for this run is missing from the history: " + recordErr.Error()
+	}
+	return out, err
+}
+
+// withResponse adds the function's outcome or error to the history event for a manual run.
+func withResponse(request events.ControlChanged, out Invocation, err error) events.ControlChanged {
+	request.RequestID = out.RequestID
+	ran := out.result()
+	switch {
+	case err != nil:
+		request.Outcome, request.Error = operator.NoOutcome, err.Error()
+	case ran.Outcome == "":
+		request.Outcome, request.Error = operator.NoOutcome, "the function did not return a run result"
+	default:
+		request.Outcome, request.Error = ran.Outcome, ran.Error
+	}
+	if ran.Result != nil {
+		request.Token, request.RequestID = ran.Result.Token, cmp.Or(ran.Result.RequestID, out.RequestID)
+	}
+	return request
+}
+
+// checkUpstream rejects a new tick that an upstream job has not completed. The function enforces
+// the same rule, so checkUpstream ignores a lock that it cannot read.
+func checkUpstream(ctx context.Context, c *operator.Client, r RunRequest, tick time.Time) error {
+	j := r.Job
+	if j.Spec.After == "" || tick.IsZero() {
+		return nil
+	}
+	if s, err := c.Look(ctx, j.Spec.Name); err != nil || !tick.After(s.Tick) || !tick.After(s.Pending) {
+		return ctx.Err()
+	}
+	for _, lock := range j.Spec.Upstream() {
+		up, found := c.UpstreamJob(j, lock)
+		if !found {
+			continue
+		}
+		if s, err := c.Look(ctx, lock); err == nil && s.Tick.Before(tick) {
+			return fmt.Errorf(`cannot run %s: %s has not completed tick %s; see "%s"`, j.Name(), up.Name(), show.Moment(tick, operator.Zone(j)), r.FormatCommand("why", up.Name()))
+		}
+	}
+	return nil
+}
+
+// awaitUpstreamTick waits until the observer has given a job with After a tick that its upstream
+// jobs have completed. Until then, the function would reject the tick.
+func awaitUpstreamTick(ctx context.Context, c *operator.Client, r RunRequest, tick time.Time) error {
+	j := r.Job
+	if j.Spec.After == "" || j.Disabled {
+		return nil
+	}
+	for delay, waited := firstPoll, time.Duration(0); waited < 2*overdue.WorkEvery; delay, waited = nextPoll(delay), waited+delay {
+		s, err := c.Look(ctx, j.Spec.Name)
+		if err != nil || s.Rests || s.Tick.IsZero() || !tick.After(s.Tick) || !tick.After(s.Pending) {
+			return err
+		}
+		if waited == 0 {
+			r.Report(fmt.Sprintf("Waiting for the observer, which gives %s the newest tick of its upstream jobs, even if that tick is after the range.", j.Name()))
+		}
+		if !wait.For(ctx, delay) {
+			break
+		}
+	}
+	return ctx.Err()
+}
+
+// Notices returns the work that a tick may lack, and that of any tick that has completed since the
+// given time. It returns nil if the lock cannot be read, because the run's result does not depend on it.
+func Notices(ctx context.Context, c *operator.Client, j health.Job, tick, since time.Time) (notices []health.Notice) {
+	s, _ := c.Look(ctx, j.Spec.Name)
+	for _, n := range health.Notices(s) {
+		if n.Tick.Equal(tick) || n.At.After(since) {
+			notices = append(notices, n)
+		}
+	}
+	return notices
+}

@@ -1,0 +1,144 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/ops/connect"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// Send is like [Run] but takes an arbitrary payload.
+func Send(ctx context.Context, c *operator.Client, j health.Job, input []byte, by string) (Invocation, error) {
+	if a := j.Found; a != nil {
+		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because the function acquires the lock only for events from its triggers: use `solotick run`", a.Name)
+	}
+	return runManually(ctx, c, j, operator.TickOf(input), by, "", func() (Invocation, error) { return send(ctx, c, j, input) })
+}
+
+// send invokes a function synchronously. After an error, the outcome is unknown.
+func send(ctx context.Context, c *operator.Client, j health.Job, input []byte) (Invocation, error) {
+	if j.Function == "" {
+		return Invocation{}, errors.New("cannot invoke a function with --table: use --stack, or run a command with exec")
+	}
+	client := lambda.NewFromConfig(c.AWS.Config, func(o *lambda.Options) {
+		o.RetryMaxAttempts = 1 // A retry would only find the first run holding the lock.
+		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
+			o.HTTPClient = client.WithTimeout(cmp.Or(j.Spec.Timeout, job.LongestTimeout) + time.Minute) // Allow for a full run plus a cold start.
+		}
+	})
+	out, err := client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input, LogType: types.LogTypeTail})
+	if _, is := errors.AsType[*types.InvalidParameterValueException](err); is {
+		// Lambda Managed Instances reject a request for the log tail. The function has not run.
+		out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
+	}
+	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
+		return Invocation{}, &connect.ServiceError{Err: err, Text: fmt.Sprintf("function %s is throttled: its reserved concurrency is exhausted or set to 0, as during a table restore. Remove the limit with `%s`",
+			j.Function, c.AWS.Command("lambda", "delete-function-concurrency", "--function-name", j.Function))}
+	}
+	if err != nil {
+		return Invocation{}, c.AWS.Explain(err, "lambda:InvokeFunction", "the function "+j.Function)
+	}
+	log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult))
+	if err != nil {
+		return Invocation{}, fmt.Errorf("decode the log of function %s: %w", j.Function, err)
+	}
+	id, _ := awsmiddleware.GetRequestIDMetadata(out.ResultMetadata)
+	return Invocation{Payload: out.Payload, Failed: aws.ToString(out.FunctionError), Log: log, RequestID: id}, nil
+}
+
+// tickInput returns the function's payload for a tick.
+func tickInput(j health.Job, tick events.Tick) ([]byte, error) {
+	input, err := events.Encode(tick, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return j.Input(input)
+}
+
+// sendTick invokes the function for a tick. Older deployments reject the fields "solotick_rerun"
+// and "since" before they run, so sendTick retries without the rejected fields.
+func sendTick(ctx context.Context, c *operator.Client, j health.Job, tick events.Tick, input []byte, onOld func()) (Invocation, error) {
+	out, err := send(ctx, c, j, input)
+	if err != nil || out.Failed == "" {
+		return out, err
+	}
+	message := out.result().Error
+	switch {
+	case !tick.Since.IsZero() && strings.Contains(message, `unknown fields "since"`):
+		tick.Since = time.Time{}
+	case tick.Rerun == "" || !strings.Contains(message, `unknown fields "solotick_rerun"`):
+		return out, nil
+	}
+	if isResend(tick.Rerun) {
+		return out, errResendUnsupported
+	}
+	if tick.Rerun != "" {
+		tick.Rerun = ""
+		onOld()
+	}
+	if input, err = tickInput(j, tick); err != nil {
+		return Invocation{}, err
+	}
+	return send(ctx, c, j, input)
+}
+
+// invokeAdopted sends the same event as the job's trigger, because any other event would
+// acquire a different lock. A trigger's event always has a time, so a zero tick defaults to
+// now. If the function's layer ignores a forced tick, invokeAdopted calls onOld and sends the tick in
+// the format of that layer.
+func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick events.Tick, onOld func()) (Ran, error) {
+	j, a := r.Job, r.Job.Found
+	before, err := c.Look(ctx, j.Spec.Name)
+	if err != nil {
+		return Ran{}, err
+	}
+	tick.Time = cmp.Or(c.DeliveredTick(ctx, a, before, tick.Time), c.Now())
+	input, err := a.Payload(tick)
+	if err != nil {
+		return Ran{}, err
+	}
+	if r.old {
+		input = trigger.ForceInFields(input)
+	}
+	if a.Tickless() {
+		tick = events.Tick{Source: events.KindManual}
+	}
+	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) {
+		out, err := send(ctx, c, j, input)
+		if err == nil && tick.Force && trigger.ForceIgnored(j.Spec.Name, out.Payload) {
+			if isResend(tick.Rerun) {
+				return out, errResendUnsupported
+			}
+			onOld()
+			out, err = send(ctx, c, j, trigger.ForceInFields(input))
+		}
+		if err == nil {
+			// Ignore a read error, because the lock state only adds detail to the result.
+			after, _ := c.Look(ctx, j.Spec.Name)
+			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
+			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
+				out.ran = &Ran{Outcome: operator.NoOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
+			}
+		}
+		return out, err
+	})
+	ran := out.result()
+	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
+	return ran, err
+}

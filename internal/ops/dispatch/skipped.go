@@ -1,0 +1,181 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// ErrNotRetried is in the error of a retry that leaves skipped items unhandled, or has none to handle.
+var ErrNotRetried = errors.New("cannot retry all skipped items")
+
+// ErrRetryUnsupported means that the function cannot retry only the skipped items.
+var ErrRetryUnsupported = errors.New("the function or its layer is too old for --skipped: deploy it again with this version of solotick; nothing was run")
+
+// PlanRetry prepares a backfill that handles only the skipped items of a completed tick, and changes
+// nothing. The resume argument is the same as for [PlanBackfill].
+func PlanRetry(ctx context.Context, c *operator.Client, r RunRequest, tick time.Time, resume string) (*Backfill, error) {
+	s, err := c.Look(ctx, r.Job.Spec.Name)
+	if err != nil {
+		return nil, err
+	}
+	if a := r.Job.Found; a != nil {
+		tick = c.DeliveredTick(ctx, a, s, tick.Truncate(time.Second))
+	}
+	if tick.After(s.Tick) {
+		return nil, fmt.Errorf("%w: tick %s of %s is not completed; let it finish first", ErrNotRetried, show.Moment(tick, operator.Zone(r.Job)), r.Job.Spec.Name)
+	}
+	b, err := PlanBackfill(ctx, c, r, []time.Time{tick}, time.Time{}, false, resume)
+	if err != nil {
+		return nil, err
+	}
+	if !b.resumed {
+		b.token.id = itemloop.RetryPrefix + b.token.id
+	} else if !b.Retries() {
+		return nil, fmt.Errorf("--skipped cannot be added to the rerun of --resume %s, which started without it", show.Quote(resume))
+	}
+	b.Skipped, b.unrecorded = b.recordedSkips(ctx, s)
+	if len(b.Skipped) == 0 && !operator.SelectsRerun(s, tick) && b.finished(s, tick, tick) == "" {
+		return nil, b.noSkips()
+	}
+	return b, nil
+}
+
+// Retries reports whether the backfill handles only skipped items.
+func (b *Backfill) Retries() bool { return itemloop.IsRetry(b.token.id) }
+
+func (b *Backfill) noSkips() error {
+	return fmt.Errorf("%w: none are recorded for tick %s of %s, so nothing was run; see `%s`",
+		ErrNotRetried, show.Moment(b.Ticks[0], operator.Zone(b.Job)), b.Job.Spec.Name, b.FormatCommand("why", b.Job.Spec.Name))
+}
+
+// listedSkips returns the tick's skipped items that the lock item lists.
+func (b *Backfill) listedSkips(s control.State) []events.SkippedItem {
+	return slices.DeleteFunc(slices.Clone(s.Skipped), func(item events.SkippedItem) bool { return !item.Tick.Equal(b.Ticks[0]) })
+}
+
+// recordedSkips returns the tick's skipped items, and reports whether it may have skipped others too.
+// The history has the items that have left the lock item.
+func (b *Backfill) recordedSkips(ctx context.Context, s control.State) (items []events.SkippedItem, unrecorded bool) {
+	tick, items := b.Ticks[0], b.listedSkips(s)
+	runs := b.runsOf(ctx, tick)
+	// The history can lag or lack a run, and an older list may have items that a later run has handled.
+	latest, ended := events.RunEnded{}, false
+	if len(runs) > 0 {
+		latest, ended = runs[len(runs)-1].(events.RunEnded)
+	}
+	last := health.LastRun(s)
+	missesRun := (last.Tick.Equal(tick) && last.RequestID != latest.RequestID) || (s.Rerun != nil && s.Rerun.Tick.Equal(tick) && !latest.Forced)
+	if !ended || missesRun {
+		full := len(s.Skipped) >= events.MaxSkipped && s.Skipped[0].Tick.Equal(tick)
+		return items, overflowed(runs) || (full && len(runs) == 0) || (full && len(items) < events.MaxSkipped)
+	}
+	items = union(items, latest.Skipped)
+	return items[:min(len(items), events.MaxSkipped)], overflowed(runs) || len(items) > events.MaxSkipped
+}
+
+// runsOf returns the events of the runs that held the lock for a tick, oldest first. It returns nil
+// if the history is unavailable.
+func (b *Backfill) runsOf(ctx context.Context, tick time.Time) (runs []events.Detail) {
+	if b.client.History == nil {
+		return nil
+	}
+	entries, err := b.client.History.List(ctx, b.Job.Spec.Name, history.Query{From: tick, To: tick})
+	if err != nil {
+		b.Warn("only the skipped items on the lock item are known: " + b.client.ExplainHistory(err).Error())
+	}
+	for _, e := range entries {
+		switch r := e.Detail.(type) {
+		case events.RunStarted:
+			runs = append(runs, r)
+		case events.RunEnded:
+			if r.Token > 0 && cmp.Or(r.RunsTick, tick).Equal(tick) {
+				runs = append(runs, r)
+			}
+		}
+	}
+	ended := func(d events.Detail) int { return map[string]int{events.TypeRunEnded: 1}[d.DetailType()] }
+	slices.SortFunc(runs, func(a, b events.Detail) int {
+		return cmp.Or(cmp.Compare(a.About().Token, b.About().Token), ended(a)-ended(b))
+	})
+	return runs
+}
+
+// overflowed reports whether a tick may have skipped more items than its list holds. Only a full
+// list can have lost items, and the first such list tells how many were counted until then.
+func overflowed(runs []events.Detail) bool {
+	var counted int64
+	for _, d := range runs {
+		r, _ := d.(events.RunEnded)
+		if counted += r.Counts["items_skipped"]; r.Outcome == string(singleton.Completed) && len(r.Skipped) >= events.MaxSkipped {
+			return counted != events.MaxSkipped
+		}
+	}
+	return false
+}
+
+// union returns the items of both lists, without repeating a key.
+func union(items, more []events.SkippedItem) []events.SkippedItem {
+	for _, item := range more {
+		if !slices.ContainsFunc(items, func(other events.SkippedItem) bool { return other.Key == item.Key }) {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+// retry invokes the job once. It first selects the items, unless the retry has a position.
+func (b *Backfill) retry(ctx context.Context, s control.State, event events.Tick) (Ran, error) {
+	stored := unfinishedRerun(s)
+	starts := stored == nil || stored.ID != event.Rerun
+	if starts {
+		if b.Skipped, b.unrecorded = b.recordedSkips(ctx, s); len(b.Skipped) == 0 {
+			return Ran{}, b.noSkips()
+		}
+		if err := b.client.Controls.SelectSkipped(ctx, s, event.Rerun, b.Skipped); err != nil {
+			return Ran{}, b.client.ExplainUpdate(err)
+		}
+	}
+	ran, err := invoke(ctx, b.client, b.RunRequest, event, func() {})
+	unforced := ran.Result != nil && !ran.Result.Forced && !ran.Result.DoneTick.IsZero()
+	if errors.Is(err, errResendUnsupported) || unforced || strings.Contains(ran.Error, "only in a forced run") || strings.Contains(ran.Error, `is set without "force"`) {
+		if s, err := b.look(ctx); err == nil && starts {
+			_ = b.client.Controls.SelectSkipped(ctx, s, "", nil) // the selection only makes the lock item larger
+		}
+		return Ran{}, ErrRetryUnsupported
+	}
+	return ran, err
+}
+
+// CheckRetry returns an error with [ErrNotRetried] unless a finished retry has handled every item
+// that the tick skipped.
+func (b *Backfill) CheckRetry(ctx context.Context, ran Ran) error {
+	s, err := b.look(ctx)
+	if err != nil {
+		return err
+	}
+	var problems []string
+	if left := union(b.listedSkips(s), ran.skipped); len(left) > 0 {
+		problems = append(problems, "after the retry, the tick has "+show.Skipped(left))
+	}
+	if b.unrecorded {
+		problems = append(problems, fmt.Sprintf(`a tick records only its last %d skipped items, and this tick may have skipped more: the log has an "item skipped" line for each`, events.MaxSkipped))
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", ErrNotRetried, strings.Join(problems, "; "))
+}

@@ -1,0 +1,46 @@
+package dispatch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// ErrTestAlert means that the observer was invoked, but could not send a test alert.
+var ErrTestAlert = errors.New("the test alert failed")
+
+// SendTestAlert asks the observer to send a test alert for a job, so that the test uses the observer's
+// own permissions. The zero job tests the route of untagged jobs.
+func SendTestAlert(ctx context.Context, c *operator.Client, j health.Job) error {
+	observer := c.Manifest.Alerts
+	if c.IsInstallation() {
+		observer = installation.Observer
+	}
+	if observer == "" {
+		return fmt.Errorf("stack %s lists no observer that publishes alert events: set MonitoringProps.Shared, and deploy the observer and the manifest in one stack with the current constructs", c.Stack)
+	}
+	input, err := json.Marshal(installation.TestAlert{Test: &installation.TestedJob{Job: j.Name(), Function: j.Function}})
+	if err != nil {
+		return err
+	}
+	out, err := send(ctx, c, catalog.Job{Job: manifest.Job{Function: observer}}, input)
+	if err != nil || out.Failed == "" {
+		return err
+	}
+	var failure struct{ ErrorMessage string }
+	if json.Unmarshal(out.Payload, &failure) != nil {
+		failure.ErrorMessage = string(out.Payload)
+	}
+	if strings.HasPrefix(failure.ErrorMessage, "observer: ") { // an earlier release takes the request for an invalid event
+		failure.ErrorMessage = observer + " does not support test alerts: upgrade it with `solotick install`, or deploy the stack again"
+	}
+	return fmt.Errorf("%w: %s", ErrTestAlert, failure.ErrorMessage)
+}
