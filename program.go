@@ -17,8 +17,8 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/deployed/adopt"
-	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/internal/deployed/coldstart"
 	"github.com/solotick/solotick/internal/deployed/sdkcheck"
 	"github.com/solotick/solotick/internal/deployed/trigger"

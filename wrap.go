@@ -10,8 +10,8 @@ import (
 
 	"github.com/aws/aws-lambda-go/lambda"
 
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/deployed/adopt"
-	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/internal/deployed/middleware"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/deployed/wiring"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 )
 
 // These limits keep every event within EventBridge's request size limit.

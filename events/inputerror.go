@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 )
 
 // ErrInput matches every [InputError] with errors.Is.

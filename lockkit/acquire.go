@@ -11,8 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/clock"
 )
 
 // TryAcquire acquires the lock without waiting. It returns a [HeldError] if the lock is held.

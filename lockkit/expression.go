@@ -7,7 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 )
 
 // Expressions for lock writes. All attributes use aliases because names such as owner, at and

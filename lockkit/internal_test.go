@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/repo/seed"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/clock"
 )
 
 // Lease is a held lock. Its heartbeat renews it every third of its duration until it is

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/clock"
 )
 
 // observation is a lock record and the monotonic time when its version was first seen. That

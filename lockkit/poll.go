@@ -3,7 +3,7 @@ package lockkit
 import (
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/clock"
 )
 
 // maxPollInterval is the maximum interval between polls. The last wait before a takeover can be up

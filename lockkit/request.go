@@ -12,8 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
-	"github.com/solotick/solotick/internal/deployed/httpclient"
+	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/httpclient"
 )
 
 // readTimeout is the default timeout of a read and the maximum timeout of any request.

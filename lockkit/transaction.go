@@ -19,8 +19,8 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	"github.com/aws/smithy-go/transport/http"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
-	"github.com/solotick/solotick/internal/deployed/httpclient"
+	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/httpclient"
 )
 
 // ErrUnknownOutcome means that a transaction got no response in time. It may have been

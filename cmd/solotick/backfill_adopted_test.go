@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"

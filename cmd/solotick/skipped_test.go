@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

@@ -30,7 +30,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 )
 
 // MaxTime limits the duration of one call to Publish.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/base/dynamojson"
 )
 
 // binder resolves the placeholders in a request's expressions and tracks which are used.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 )
 
 // Header is the HTTP header that carries the writer's token. In the response to a stale

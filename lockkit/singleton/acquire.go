@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"

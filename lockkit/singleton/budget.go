@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 )
 
 // This file describes the pauses and stop requests that package control writes to the lock

@@ -3,7 +3,7 @@ package singleton
 import (
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

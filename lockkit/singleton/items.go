@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 )
 

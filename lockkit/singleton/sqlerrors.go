@@ -10,8 +10,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/itemloop"
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/wait"
 )
 
 // PostgreSQL's error codes.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 )
 
 // sqlPosition is a position of SQLPages. The ID names one pass over an interval, and links the lock

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
 	"github.com/solotick/solotick/internal/shell"
 )
 

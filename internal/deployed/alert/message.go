@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/shell"
 )

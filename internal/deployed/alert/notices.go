@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/shell"

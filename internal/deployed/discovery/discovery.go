@@ -23,8 +23,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
 // Query selects functions. The zero value selects all functions that are set up for solotick

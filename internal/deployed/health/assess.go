@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/phase"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

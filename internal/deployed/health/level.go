@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 )
 
 // Level is a job's health in one word. Levels are ordered, and the worst is the lowest.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/phase"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

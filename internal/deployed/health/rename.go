@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/phase"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/schedule"
 )

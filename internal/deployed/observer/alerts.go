@@ -9,9 +9,9 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

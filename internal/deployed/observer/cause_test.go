@@ -9,8 +9,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/attribute"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit"

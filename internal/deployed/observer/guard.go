@@ -11,11 +11,11 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 

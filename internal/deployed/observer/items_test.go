@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"

@@ -15,11 +15,11 @@ import (
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/phase"
 	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 

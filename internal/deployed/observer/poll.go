@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/overdue"
 )
 

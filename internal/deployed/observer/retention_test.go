@@ -8,7 +8,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/base/dynamojson"
 )
 
 // unfenceable lists the parameters and operations that cannot be fenced, because the fence

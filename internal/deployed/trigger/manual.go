@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 )
 
 // LocalTicklessAlias is used instead of [LocalAlias] for a function whose rule or schedule

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 )
 
 // A marker begins the delivery ID of a forced run or a continuation. A URL query follows, with

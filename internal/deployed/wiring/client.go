@@ -18,7 +18,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/solotick/solotick/internal/deployed/httpclient"
+	"github.com/solotick/solotick/internal/base/httpclient"
 )
 
 // Client creates a DynamoDB client from the environment without sending a request. If a

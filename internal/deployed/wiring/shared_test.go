@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/smithy-go/logging"
 
-	"github.com/solotick/solotick/internal/deployed/httpclient"
+	"github.com/solotick/solotick/internal/base/httpclient"
 )
 
 func TestWithoutForeignIgnoresOnlyValuesThatCannotWork(t *testing.T) {

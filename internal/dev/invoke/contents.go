@@ -10,7 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/base/dynamojson"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 

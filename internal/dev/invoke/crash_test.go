@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/base/dynamojson"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/repo/golden"
 )

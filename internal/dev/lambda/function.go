@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/bootstrap"
-	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )

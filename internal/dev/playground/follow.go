@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/driver"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/lockkit"

@@ -18,8 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick"
-	"github.com/solotick/solotick/internal/deployed/attribute"
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"

@@ -11,11 +11,11 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"

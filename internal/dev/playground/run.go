@@ -16,8 +16,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/loopback"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/toolkit/group"
 	"github.com/solotick/solotick/internal/toolkit/show"

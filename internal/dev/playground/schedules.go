@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/internal/toolkit/show"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )

@@ -10,11 +10,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/observer"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit"
 )
 

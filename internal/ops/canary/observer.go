@@ -14,11 +14,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/attribute"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/sample"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/check"
 	"github.com/solotick/solotick/internal/ops/install"

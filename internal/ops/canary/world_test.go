@@ -25,12 +25,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 
 	"github.com/solotick/solotick/events/bus"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/deployed/sample"
 	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit"

@@ -14,8 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/check/permission"
-	"github.com/solotick/solotick/internal/deployed/attribute"
 	"github.com/solotick/solotick/lockkit"
 )
 

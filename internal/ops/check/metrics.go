@@ -16,7 +16,7 @@ import (
 	logtypes "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/ops/logfilter"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
-	"github.com/solotick/solotick/internal/deployed/phase"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/internal/toolkit/show"

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/toolkit/show"

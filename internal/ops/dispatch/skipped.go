@@ -11,8 +11,8 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"

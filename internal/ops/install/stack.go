@@ -14,8 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
 const (

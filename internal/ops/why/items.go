@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 

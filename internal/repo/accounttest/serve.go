@@ -18,7 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"

@@ -96,8 +96,8 @@ const (
 	frozen   = leaves + "./internal/deployed/installation "
 	leaves   = "./internal/bootstrap ./internal/check/permission ./internal/describe ./internal/outcomes ./internal/overdue ./internal/schedule ./internal/shell ./internal/version "
 	library  = ". ./lockkit/... ./events/... "
-	inLambda = library + leaves + "./internal/deployed/... ./functions/... ./cmd/observer ./cmd/solotick-wrapper "
-	onlySDK  = "... -std -github.com/aws/aws-sdk-go-v2/... -github.com/aws/smithy-go/... -./internal/deployed/... "
+	inLambda = library + leaves + "./internal/base/... ./internal/deployed/... ./functions/... ./cmd/observer ./cmd/solotick-wrapper "
+	onlySDK  = "... -std -github.com/aws/aws-sdk-go-v2/... -github.com/aws/smithy-go/... -./internal/base/... "
 )
 
 var rules = []rule{
@@ -106,9 +106,13 @@ var rules = []rule{
 	{from: "./internal/toolkit/... ./internal/ops/...", deny: "./internal/dev/..."},
 	{from: "./internal/toolkit/... ./internal/dev/...", deny: "./internal/ops/..."},
 	{from: "./... -./internal/repo/... -./lockkit/internal/trial", deny: "./internal/repo/..."},
+	{from: "./internal/base/...", deny: "./... -./internal/base/..."},
+	{from: leaves + "./lockkit/... ./events/... -./lockkit/singleton/singletontest", deny: "./internal/deployed/..."},
+	// The test kit runs jobs through driver, which imports the library.
+	{from: "./lockkit/singleton/singletontest", deny: "./internal/deployed/... -./internal/deployed/driver"},
 
 	// The lower-level library packages must not depend on the packages that build on them.
-	{from: "./events ./lockkit/singleton/job", deny: "... -std -./internal/deployed/cut"},
+	{from: "./events ./lockkit/singleton/job", deny: "... -std -./internal/base/cut"},
 	{from: "./lockkit ./lockkit/fence", deny: onlySDK},
 	{from: "./events/bus", deny: onlySDK + "-./events"},
 	{from: "./lockkit/singleton", deny: "./events/... -./events"},
@@ -175,7 +179,7 @@ func TestImports(t *testing.T) {
 		}
 	}
 	for path, p := range all {
-		if p.matches("./internal/...") && !p.matches(leaves+"./internal/deployed/... ./internal/toolkit/... ./internal/ops/... ./internal/dev/... ./internal/repo/...") {
+		if p.matches("./internal/...") && !p.matches(leaves+"./internal/base/... ./internal/deployed/... ./internal/toolkit/... ./internal/ops/... ./internal/dev/... ./internal/repo/...") {
 			t.Errorf("%s is not in a group: see docs/architecture.md", path)
 		}
 	}
@@ -190,6 +194,8 @@ func TestRulesCatchViolations(t *testing.T) {
 		ours("internal/ops/check"):        ours("internal/dev/endpoint"),
 		ours("internal/dev/invoke"):       ours("internal/ops/operator"),
 		ours("internal/dev/lambda"):       ours("internal/repo/wrappertest"),
+		ours("internal/base/wait"):        ours("events"),
+		ours("events/history"):            ours("internal/deployed/trigger"),
 		ours("events"):                    "github.com/aws/aws-sdk-go-v2/aws",
 		ours("lockkit"):                   "github.com/someone/else",
 		ours("lockkit/fence"):             ours("lockkit"),

@@ -18,7 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 )
 
 // SkipCount describes the length of a list of skipped items, which holds only the newest.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/phase"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/deployed/httpclient"
+	"github.com/solotick/solotick/internal/base/httpclient"
 )
 
 // withPlainBodies returns a copy of the client that works around an SDK bug. The SDK

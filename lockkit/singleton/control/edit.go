@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"

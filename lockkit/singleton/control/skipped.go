@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/itemloop"
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/itemloop"
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/sample"
-	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/phase"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"

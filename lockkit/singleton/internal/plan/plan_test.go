@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"

@@ -26,8 +26,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/cut"
 )
 
 // Map keys of a record. They are short because an item over 1 KB costs a second write unit for

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/cut"
+	"github.com/solotick/solotick/internal/base/cut"
 )
 
 // MaxError is the size limit of an error message on the lock item, in bytes.

@@ -8,7 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
-	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 )

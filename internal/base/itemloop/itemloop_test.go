@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/solotick/solotick/internal/deployed/itemloop"
+	"github.com/solotick/solotick/internal/base/itemloop"
 )
 
 func TestParseRejectsOtherCursors(t *testing.T) {

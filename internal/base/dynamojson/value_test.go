@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
-	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/base/dynamojson"
 	"github.com/solotick/solotick/internal/repo/seed"
 )
 

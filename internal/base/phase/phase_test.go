@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/phase"
+	"github.com/solotick/solotick/internal/base/phase"
 )
 
 func TestPhaseOfLock(t *testing.T) {

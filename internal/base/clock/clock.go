@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/base/wait"
 )
 
 // Clock measures time. Implementations are safe for concurrent use.
