@@ -11,8 +11,6 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // State is a job's health.
@@ -29,13 +27,6 @@ const (
 
 // String returns the state as it appears in alerts, such as "recovered" for Healthy.
 func (s State) String() string { return cmp.Or(string(s), "recovered") }
-
-// A job that recovered within flapWindow must have no problem for settleTime before it recovers
-// again.
-const (
-	flapWindow = 24 * time.Hour
-	settleTime = time.Hour
-)
 
 // Record is a job and its last reported health. Fields may be added but never changed.
 type Record struct {
@@ -129,63 +120,8 @@ func (o Observation) Problem(offReported bool) (_ State, reason string) {
 }
 
 // Next returns r updated with the job's health in o. See also [Record.NeedsAlert].
-//
-// A job that is Overdue stays Overdue if it also fails. A job becomes Healthy again only by
-// completing a tick, not by being paused or rescheduled. After an operator's skip or resume, a new
-// problem is reported even if the state stays the same.
 func (r Record) Next(o Observation, now time.Time) Record {
 	return r.nextState(o, now).withNotices(o, r, now).withMissed(o, r.State, now).withItems(o, r.State, now)
-}
-
-func (r Record) nextState(o Observation, now time.Time) Record {
-	if r.again = false; o.Paused && o.Lock.Paused != nil && r.State != Healthy {
-		r.Paused = o.Lock.Paused.At.UnixMilli()
-	}
-	if o.Paused || o.Incomplete && r.State == Disabled {
-		return r
-	}
-	last, tick := cmp.Or(o.Lock.Prev, &control.Record{}), max(o.Lock.Tick.UnixMilli(), 0)
-	r.Off = (r.Off || r.State == Disabled) && (o.Trigger != "" || o.Incomplete)
-	if state, reason := o.Problem(r.Off); state != Healthy {
-		failed := health.LastRun(o.Lock).Tick
-		r.Rerun = (r.Rerun || r.State == Healthy) && state == Failing && !failed.IsZero() && !failed.After(o.Lock.Tick)
-		r.again = state != Disabled && r.failsAgain(o, now)
-		if r.again || (state != r.State && (state != Failing || r.State != Overdue) && (state != Disabled || !r.Off)) {
-			r.State, r.Reason, r.Cause = state, reason, 0
-		}
-		if r.Cause == 0 { // also completes the record of an earlier release
-			r = r.withCause(o, now)
-		}
-		if last.Outcome == string(singleton.Completed) {
-			r.LastRun = last.Ended.UnixMilli()
-		}
-		r.LastTick, r.QuietSince = tick, 0
-		return r
-	}
-	if r.State == Healthy || o.Incomplete {
-		return r
-	}
-	early := r.awaitsMissed(o, now)
-	r.QuietSince = cmp.Or(r.QuietSince, now.UnixMilli())
-	flapping := now.Sub(time.UnixMilli(r.Recovered)) < flapWindow && now.Sub(time.UnixMilli(r.QuietSince)) < settleTime
-	if reason := r.completion(o.Lock); reason != "" && !flapping && !early {
-		r.State, r.Reason, r.QuietSince, r.Recovered = Healthy, reason, 0, now.UnixMilli()
-	}
-	return r
-}
-
-// completion describes the work that the job has completed since its last problem, if any.
-func (r Record) completion(s control.State) string {
-	last := cmp.Or(s.Prev, &control.Record{})
-	switch tickless := r.Job.Tickless || r.Job.Schedule == ""; {
-	case s.Tick.UnixMilli() > r.LastTick && !health.EndsInGap(s):
-		return "tick " + formatTime(s.Tick) + " completed"
-	case last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun:
-		return ""
-	case tickless || r.Rerun && !last.Tick.IsZero():
-		return "a run succeeded at " + formatTime(last.Ended)
-	}
-	return ""
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
