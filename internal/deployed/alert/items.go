@@ -11,7 +11,6 @@ import (
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 // withSkips groups the alerts that report only skipped items. It is never stored.
@@ -128,11 +127,8 @@ func (t Topic) describeItems(r Record, escape func(string) string) string {
 	var b strings.Builder
 	// command adds a line with a command for the job, unless the message would alter the command.
 	command := func(text, name string, flags []string) {
-		args := append([]string{name, r.Name()}, flags...)
-		if strings.HasPrefix(r.Name(), "-") {
-			args = append(append([]string{name}, flags...), "--", r.Name())
-		}
-		if line := t.Command + " " + shell.Line(args...); len(line) <= maxLine && strings.Contains(escape(line), line) {
+		line := t.commandLine(append([]string{name, r.Name()}, flags...)...)
+		if len(line) <= maxLine && strings.Contains(escape(line), line) {
 			fmt.Fprintf(&b, "%s: %s\n", text, escape(line))
 		}
 	}

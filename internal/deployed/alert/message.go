@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/solotick/solotick/internal/base/cut"
@@ -71,7 +72,12 @@ func (t Topic) Publish(ctx context.Context, batch []Record) error {
 	return nil
 }
 
-var stackFlag = regexp.MustCompile(` --stack \S+`)
+// commandLine returns a solotick command line for the topic's stack and Region; see
+// [shell.Solotick.Command].
+func (t Topic) commandLine(args ...string) string {
+	topic, _ := arn.Parse(t.ARN) // a local topic has no Region
+	return shell.Solotick{Prefix: t.Command, Region: topic.Region}.Command(args...)
+}
 
 // Describe returns a batch's title and body. It passes each line of the body through escape,
 // because names and reasons contain arbitrary text.
@@ -85,22 +91,18 @@ func (t Topic) Describe(batch []Record, escape func(string) string) (title, body
 
 // command returns the command that explains a record's alert.
 func (t Topic) command(r Record, escape func(string) string) string {
-	prefix, args := t.Command, []string{"why", r.Name()}
+	args := []string{"why", r.Name()}
 	switch {
 	case r.test:
-		return t.Command + " status"
+		args = []string{"status"}
 	case r.bypassed:
 		args = []string{"scan", discovery.FunctionName(r.Name())}
-	case r.State == Disappeared:
-		prefix = stackFlag.ReplaceAllString(prefix, "") // the stack no longer has the job, and --table excludes --stack
-		args = []string{"history", "--table", t.Table, "--", r.Job.Name}
+	case r.State == Disappeared: // the stack no longer has the job
+		args = []string{"history", r.Job.Name, "--table", t.Table}
 	}
-	if strings.HasPrefix(args[1], "-") && len(args) == 2 {
-		args = []string{args[0], "--", args[1]}
-	}
-	command := prefix + " " + shell.Line(args...)
+	command := t.commandLine(args...)
 	if len(command) > maxListed/2 || !strings.Contains(escape(command), command) { // an altered command would select another job
-		return t.Command + " status"
+		return t.commandLine("status")
 	}
 	return command
 }
@@ -191,7 +193,7 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 		fmt.Fprintf(&list, "and %d more\n", omitted)
 	}
 	title = fmt.Sprintf("%d jobs changed: %s", len(batch), strings.Join(counts, ", "))
-	return title, fmt.Sprintf("%s\n\n%sRun: %s\n\n%s", title, t.account+runbooks(batch), escape(t.Command+" "+command), &list)
+	return title, fmt.Sprintf("%s\n\n%sRun: %s\n\n%s", title, t.account+runbooks(batch), escape(t.commandLine(command)), &list)
 }
 
 func summaryOrder() []State {

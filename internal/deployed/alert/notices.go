@@ -130,14 +130,7 @@ func (t Topic) describeNotices(r Record, escape func(string) string) string {
 
 // describeStep returns the lines of a step. It omits a command that escape would alter.
 func (t Topic) describeStep(s health.Step, escape func(string) string) string {
-	prefix, args := t.Command, s.Args
-	if slices.Contains(args[2:], "--table") {
-		prefix = stackFlag.ReplaceAllString(prefix, "")
-	}
-	if strings.HasPrefix(args[1], "-") {
-		args = slices.Concat(args[:1], args[2:], []string{"--", args[1]})
-	}
-	command := prefix + " " + shell.Line(args...)
+	command := t.commandLine(s.Args...)
 	if len(command) > maxLine || !strings.Contains(escape(command), command) {
 		command = "(see the output of why)"
 	}

@@ -117,7 +117,7 @@ func TestEachChangeSendsOneAlert(t *testing.T) {
 
 		a.Function("report")
 		m.poll(overdue.Every, "report disappeared")
-		if text := a.Messages[0].Text; !strings.Contains(text, "history --table locks -- '"+spec.Name+"'") {
+		if text := a.Messages[0].Text; !strings.Contains(text, "history '"+spec.Name+"' --table locks") {
 			w.Error(text)
 		}
 		m.poll(overdue.Every)

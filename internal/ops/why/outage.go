@@ -14,7 +14,7 @@ func (f *Facts) considerOutage(a *Diagnosis) {
 	if f.Found == nil || f.Replaced != nil || !a.Command.runs || slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().Token > 0 }) {
 		return
 	}
-	step := Step{"If an outage of the lock table dropped this tick, run the newest due tick of every job:", Command{line: f.FormatCommand("run") + " --due"}}
+	step := Step{"If an outage of the lock table dropped this tick, run the newest due tick of every job:", Command{line: f.FormatCommand("run", "", "--due")}}
 	failed := !f.TableFailed.IsZero()
 	if failed {
 		cause := fmt.Sprintf("The lock table %s was failing at %s, and no run starts without its lock.", installation.Name, f.words.Time(f.TableFailed))
