@@ -8,7 +8,8 @@ import (
 )
 
 // Undone describes a tick that completed as a gap: a run inherited a loop, and its handler returned
-// success without calling that loop. A forced rerun that calls the loop or commits removes the entry.
+// success without calling that loop, or an operator skipped the tick after its loop had finished. A forced
+// rerun that calls the loop or commits removes the entry.
 type Undone struct {
 	Since time.Time `json:"since,omitzero"`
 	Tick  time.Time `json:"tick"`
@@ -19,6 +20,9 @@ type Undone struct {
 	Partition *int   `json:"partition,omitempty"` // the lowest partition that left its loop
 	// Resumes reports whether a forced rerun of Tick starts at Cursor. Otherwise it repeats pages.
 	Resumes bool `json:"resumes"`
+	// Skipped is true if [Controls.Skip] stored the entry. Without a Cursor, it is an earlier gap that a
+	// later skip has displaced from State.Gap.
+	Skipped bool `json:"skipped,omitempty"`
 
 	// Ticks is usually 1. The lock item has room for four entries, and merges the oldest ones. A merged
 	// entry has no Cursor, and its interval includes the completed ticks between those that it counts.
@@ -39,7 +43,7 @@ type IgnoredError struct {
 func readUndone(s *State, item lockkit.Item) {
 	s.undone = wire.ReadUndone(item)
 	for _, u := range s.undone {
-		entry := Undone{Since: u.Since, Tick: u.Tick, At: u.At, Cursor: u.Cursor, Final: u.Final, Resumes: u.Resumes, Ticks: u.Ticks}
+		entry := Undone{Since: u.Since, Tick: u.Tick, At: u.At, Cursor: u.Cursor, Final: u.Final, Resumes: u.Resumes, Skipped: u.Skipped, Ticks: u.Ticks}
 		if u.Partitioned {
 			entry.Partition = new(u.Partition)
 		}

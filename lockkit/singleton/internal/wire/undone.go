@@ -33,6 +33,7 @@ type Undone struct {
 	Partitioned bool
 	Partition   int  // the lowest partition that left its loop
 	Resumes     bool // a forced rerun starts at Cursor
+	Skipped     bool // an operator's skip stored the entry
 
 	// Ticks is 1, unless the list was full and this entry has absorbed older ones. It then starts at the
 	// oldest one's Since, and includes the completed ticks between them.
@@ -58,6 +59,7 @@ func (u Undone) value() types.AttributeValue {
 	}
 	putFlag(m, keyFinalData, u.Final)
 	putFlag(m, "resumes", u.Resumes)
+	putFlag(m, "skip", u.Skipped)
 	if u.Partitioned {
 		m["part"] = attribute.Number(int64(u.Partition))
 	}
@@ -76,6 +78,7 @@ func decodeUndone(v types.AttributeValue) Undone {
 	}
 	u.Cursor, _ = attribute.Text(m[keyCursorData])
 	u.Resumes = m["resumes"] != nil && u.Cursor != ""
+	u.Skipped = m["skip"] != nil
 	return u
 }
 
