@@ -42,7 +42,7 @@ func (s settings) client(lookup func(string) (string, bool)) *dynamodb.Client {
 		_, _ = x509.SystemCertPool()
 	}
 	return dynamodb.NewFromConfig(forEndpoint(cfg, s.dynamoDB), func(o *dynamodb.Options) {
-		o.BaseEndpoint, o.HTTPClient = base(s.dynamoDB), httpclient.PlainBodies(o.HTTPClient)
+		o.BaseEndpoint = base(s.dynamoDB)
 		// DynamoDB Local omits the checksum from errors, and the SDK would log a warning for each.
 		o.DisableValidateResponseChecksum = s.dynamoDB != ""
 	})
@@ -50,7 +50,7 @@ func (s settings) client(lookup func(string) (string, bool)) *dynamodb.Client {
 
 func (s *settings) eventBridgeClient(cfg aws.Config) *eventbridge.Client {
 	return eventbridge.NewFromConfig(forEndpoint(cfg, s.eventBridge), func(o *eventbridge.Options) {
-		o.BaseEndpoint, o.HTTPClient = base(s.eventBridge), httpclient.PlainBodies(o.HTTPClient)
+		o.BaseEndpoint = base(s.eventBridge)
 	})
 }
 
@@ -75,7 +75,8 @@ func (s *settings) awsConfig() (aws.Config, error) {
 	if cfg.AccountIDEndpointMode == aws.AccountIDEndpointModeRequired { // the keys have no account ID
 		cfg.AccountIDEndpointMode = aws.AccountIDEndpointModePreferred
 	}
-	cfg.AppID, cfg.APIOptions = appID(s.logStream), append(cfg.APIOptions, withoutHeaders)
+	cfg.AppID = appID(s.logStream)
+	cfg.APIOptions = append(cfg.APIOptions, withoutHeaders, httpclient.PlainBodies)
 	return cfg, nil
 }
 

@@ -15,7 +15,7 @@ import (
 // occasionally loses a successful response and retries the request. An increment is then
 // applied twice, and a check fails although the endpoint is correct.
 func withPlainBodies(client *dynamodb.Client) *dynamodb.Client {
-	return dynamodb.New(client.Options(), func(o *dynamodb.Options) { o.HTTPClient = httpclient.PlainBodies(o.HTTPClient) })
+	return dynamodb.New(client.Options(), func(o *dynamodb.Options) { o.APIOptions = append(o.APIOptions, httpclient.PlainBodies) })
 }
 
 // repeated is an HTTP client that sends each request several times and returns the last
