@@ -33,7 +33,8 @@ type Message struct {
 	Chat    string `json:"https"`
 }
 
-// Account is a fake account. Access its fields only while no request is in flight.
+// Account is a fake account. Access its fields only while no request is in flight, or access its
+// resources and metrics in [Account.Edit].
 type Account struct {
 	Functions, Rules, Schedules map[string]Object // keyed by name; a function alias has the key "function:alias"
 
@@ -144,11 +145,25 @@ func (a *Account) Rule(name, expression, function, input string) Object {
 
 // Schedule adds a schedule to the group "team".
 func (a *Account) Schedule(name, expression, function, input string) Object {
-	a.revision++
+	revision := a.NextRevision()
 	a.Schedules[name] = Object{
 		"Name": name, "GroupName": "team", "Arn": "arn:aws:scheduler:us-east-1:000000000000:schedule/team/" + name, "State": "ENABLED",
 		"ScheduleExpression": expression, "Target": Object{"Arn": FunctionARN + function, "Input": input},
-		"CreationDate": a.revision, "LastModificationDate": a.revision,
+		"CreationDate": revision, "LastModificationDate": revision,
 	}
 	return a.Schedules[name]
+}
+
+// NextRevision returns a new value for a schedule's LastModificationDate.
+func (a *Account) NextRevision() int {
+	a.revision++
+	return a.revision
+}
+
+// Edit calls edit while no request reads the functions, rules, schedules or metrics. The function must
+// not send a request.
+func (a *Account) Edit(edit func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	edit()
 }

@@ -23,6 +23,8 @@ func (a *Account) getMetricData(w http.ResponseWriter, r *http.Request) {
 	namespace, _ := field(metric, "Namespace").(cbor.String)
 	name, _ := field(metric, "MetricName").(cbor.String)
 	var times, values cbor.List
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, at := range a.Metrics[string(namespace+" "+name)] {
 		if at = at.Truncate(time.Minute); !at.Before(from) && at.Before(to) {
 			times, values = append(times, &cbor.Tag{ID: 1, Value: cbor.Float64(at.Unix())}), append(values, cbor.Float64(1))

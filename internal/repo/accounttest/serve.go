@@ -75,6 +75,8 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case service == "invoke":
 		a.invoke(w, r)
+	case operation == "Invoke":
+		a.Next.ServeHTTP(w, withQualifiedName(r))
 	case service == "sns":
 		a.publish(w, r)
 	case service == "lambda" && a.inManifest(r):
@@ -152,19 +154,28 @@ func (a *Account) publish(w http.ResponseWriter, r *http.Request) {
 
 // invoke applies the observer's permissions to an asynchronous invocation or a dry run.
 func (a *Account) invoke(w http.ResponseWriter, r *http.Request) {
-	name := path.Base(path.Dir(r.URL.Path))
-	tags, _ := a.Functions[name]["Tags"].(Object)
-	switch qualifier := r.URL.Query().Get("Qualifier"); {
-	case tags["solotick:continue"] != "true" && !a.inManifest(r):
+	name, _, _ := strings.Cut(path.Base(path.Dir(r.URL.Path)), ":")
+	var tagged bool
+	a.Edit(func() {
+		tags, _ := a.Functions[name]["Tags"].(Object)
+		tagged = tags["solotick:continue"] == "true"
+	})
+	switch {
+	case !tagged && !a.inManifest(r):
 		reject(w, http.StatusForbidden, "AccessDeniedException", "")
 	case r.Header.Get("X-Amz-Invocation-Type") == "DryRun":
 		w.WriteHeader(http.StatusNoContent)
 	default:
-		if qualifier != "" { // package cloud reads a qualifier only from the name
-			r.URL.Path = path.Dir(r.URL.Path) + ":" + qualifier + "/invocations"
-		}
-		a.Cloud.ServeHTTP(w, r)
+		a.Cloud.ServeHTTP(w, withQualifiedName(r))
 	}
+}
+
+// withQualifiedName moves an invocation's qualifier into the function's name, where package cloud reads it.
+func withQualifiedName(r *http.Request) *http.Request {
+	if qualifier := r.URL.Query().Get("Qualifier"); qualifier != "" {
+		r.URL.Path = path.Dir(r.URL.Path) + ":" + qualifier + "/invocations"
+	}
+	return r
 }
 
 // asyncFunctions passes asynchronous invocations to [Account.OnInvoke].
@@ -184,6 +195,8 @@ func (f asyncFunctions) InvokeAsync(function string, payload []byte, _ int) ([]s
 func (f asyncFunctions) DeadLetters(string) []lambda.DeadLetter { return nil }
 
 func (a *Account) describe(w http.ResponseWriter, r *http.Request, operation string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if out := a.read(operation, r); out == nil {
 		reject(w, http.StatusNotFound, "ResourceNotFoundException", "")
 	} else if out["KmsKeyArn"] != nil {
@@ -214,7 +227,7 @@ func (a *Account) route(r *http.Request) (service, operation string) {
 		return "ssm", "GetParameter"
 	case url == "/schedules":
 		return "scheduler", "ListSchedules"
-	case strings.HasPrefix(url, "/schedules/") && (r.URL.Query().Get("groupName") == "team" || a.Schedules[scheduleName(r)] != nil):
+	case strings.HasPrefix(url, "/schedules/") && (r.URL.Query().Get("groupName") == "team" || a.hasSchedule(r)):
 		return "scheduler", "GetSchedule"
 	case strings.Contains(r.Header.Get("Authorization"), "/sns/"):
 		return "sns", "Publish"
@@ -255,6 +268,12 @@ func (a *Account) read(operation string, r *http.Request) Object {
 	default:
 		return a.Schedules[scheduleName(r)]
 	}
+}
+
+func (a *Account) hasSchedule(r *http.Request) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.Schedules[scheduleName(r)] != nil
 }
 
 func scheduleName(r *http.Request) string { return strings.TrimPrefix(r.URL.Path, "/schedules/") }
