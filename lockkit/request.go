@@ -140,7 +140,7 @@ func (t *LockTable) addRemedy(err error) error {
 	if isTableNotFound(err) {
 		return fmt.Errorf("table %q does not exist in this account and Region: create it, or correct its name: %w", t.table, err)
 	}
-	if api := apiError(err); api != nil && api.ErrorCode() == "ValidationException" && strings.Contains(api.ErrorMessage(), "key") {
+	if api := apiError(err); api != nil && isKeySchemaError(api.ErrorCode(), api.ErrorMessage()) {
 		keys := fmt.Sprintf("partition key %q and sort key %q, both of type String", t.cfg.partitionKey, t.cfg.sortKey)
 		if t.cfg.sortKey == "" {
 			keys = fmt.Sprintf("partition key %q of type String and no sort key", t.cfg.partitionKey)
@@ -148,6 +148,12 @@ func (t *LockTable) addRemedy(err error) error {
 		return fmt.Errorf("lockkit expects table %q to have %s: use WithKeys if the table has different keys: %w", t.table, keys, err)
 	}
 	return err
+}
+
+// isKeySchemaError reports whether DynamoDB rejected an item's key. It uses the same code if the
+// table's KMS key is disabled.
+func isKeySchemaError(code, message string) bool {
+	return code == "ValidationException" && strings.Contains(message, "key") && !strings.HasPrefix(message, "KMS")
 }
 
 // canceled reports whether err is a context error.

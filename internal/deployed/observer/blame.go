@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 
 	"github.com/aws/smithy-go"
 
@@ -24,7 +25,9 @@ func blame(err error) error {
 
 func isOutage(err error) bool {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		return api.ErrorCode() != "ValidationException" // DynamoDB rejects one key or item, as for its size
+		// With this code, DynamoDB rejects one key or item, as for its size. It also reports a KMS key
+		// that is disabled or awaits deletion, which affects the whole table.
+		return api.ErrorCode() != "ValidationException" || strings.HasPrefix(api.ErrorMessage(), "KMS")
 	}
 	return errors.As(err, new(*smithy.OperationError)) || errors.Is(err, context.Canceled) ||
 		errors.As(err, new(interface{ Timeout() bool }))
