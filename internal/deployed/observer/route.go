@@ -53,6 +53,7 @@ type router struct {
 	bus, tagKey string
 	tags        func(ctx context.Context, arn string) (map[string]string, error)
 	logger      *slog.Logger
+	published   publishedMark
 }
 
 func newRouter(getenv func(string) string, app *wiring.App, states alert.Store, topic alert.Topic) *router {
@@ -63,6 +64,7 @@ func newRouter(getenv func(string) string, app *wiring.App, states alert.Store, 
 	return &router{
 		incidents: states.Incidents(), topic: topic, scope: states.Scope, client: eventbridge.NewFromConfig(app.AWS), bus: bus,
 		tagKey: cmp.Or(getenv(installation.AlertTagVariable), installation.DefaultAlertTag), tags: discovery.TagReader(app.AWS), logger: app.Logger,
+		published: publishedMark{items: states.Table, key: "ALERT#" + states.Scope + "#published"},
 	}
 }
 
@@ -129,7 +131,7 @@ func (c *check) function(r alert.Record) string {
 }
 
 // flush publishes the queued events, oldest first, and deletes idle incidents. It logs any error, but
-// returns only the error of an event that has waited for [stuckAfter].
+// returns only the error of an event that has waited for [stuckAfter], on a route that has worked before.
 func (r *router) flush(ctx context.Context) (stuck error) {
 	if r == nil {
 		return nil
@@ -153,6 +155,9 @@ func (r *router) flush(ctx context.Context) (stuck error) {
 	}
 	if err != nil {
 		r.logger.LogAttrs(ctx, slog.LevelWarn, "alert events not published", slog.String("error", err.Error()))
+	}
+	if stuck != nil && r.published.absent(ctx) {
+		return nil
 	}
 	return stuck
 }
@@ -290,6 +295,9 @@ func (r *router) put(ctx context.Context, all []alert.Event, tag string) []error
 		if cause != nil {
 			failures[i] = fmt.Errorf("publish the alert of %s to event bus %s: %w", e.Job, r.bus, cause)
 		}
+	}
+	if slices.Contains(failures, nil) {
+		r.published.set(ctx)
 	}
 	return failures
 }

@@ -60,6 +60,9 @@ func TestAcceptedEntryIsNotPublishedAgain(t *testing.T) {
 
 func TestStuckEventFailsFullCheck(t *testing.T) {
 	inRouted(t, func(r *routed) {
+		r.fail(r.add("earlier", "payments"))
+		r.check("trigger earlier failing payments")
+		r.restart()
 		r.fail(r.add("report", ""))
 		r.account.Fail("PutEvents", "AccessDeniedException")
 		r.check()
@@ -68,7 +71,7 @@ func TestStuckEventFailsFullCheck(t *testing.T) {
 		if r.log.Reset(); r.handle(r.input) == nil || !strings.Contains(r.log.String(), "jobs looked after") {
 			r.Errorf("want an error and a summary; log: %s", &r.log)
 		}
-		r.wantMessages(1)
+		r.wantMessages(2)
 	})
 }
 

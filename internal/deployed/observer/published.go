@@ -1,0 +1,30 @@
+package observer
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/solotick/solotick/internal/deployed/ownitems"
+)
+
+// publishedMark records in the lock table that this observer has published an alert event. No setting
+// shows whether a team uses those events. Without the mark, the observer may never have had the
+// permission or the route, so an unpublished event is not a failure.
+type publishedMark struct {
+	items  ownitems.Table
+	key    string
+	stored atomic.Bool // this instance has written the mark
+}
+
+// set stores the mark. If the write fails, the next published event repeats it.
+func (m *publishedMark) set(ctx context.Context) {
+	if m.stored.CompareAndSwap(false, true) && m.items.Set(ctx, m.key, true) != nil {
+		m.stored.Store(false)
+	}
+}
+
+// absent reports whether the table can be read and has no mark.
+func (m *publishedMark) absent(ctx context.Context) bool {
+	marked, err := ownitems.Get[bool](ctx, m.items, m.key)
+	return err == nil && !marked
+}
