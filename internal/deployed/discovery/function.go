@@ -71,6 +71,8 @@ type Trigger struct {
 	Schedule, TimeZone string
 	Window             time.Duration // maximum delivery delay
 	Disabled           bool          // also set outside the schedule's start and end dates
+	OutsideDates       bool          // only the schedule's dates make it Disabled
+	Ends               time.Time     // the schedule's end date, or zero
 
 	target    string // function ARN, with any qualifier
 	encrypted bool   // the schedule cannot be decrypted, so only ARN and target are set
@@ -370,5 +372,5 @@ func (f *Function) Problems() []Problem {
 			all = append(all, Problem{Code: "schedule", Text: fmt.Sprintf("missed ticks of %s cannot be detected: %v", t.Name(), err), Warning: true})
 		}
 	}
-	return all
+	return append(all, f.scheduleWarnings()...)
 }

@@ -1,0 +1,42 @@
+package discovery
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// scheduleWarnings names the enabled triggers whose ticks the observer does not monitor, or that can
+// deliver their ticks out of order.
+func (f *Function) scheduleWarnings() (all []Problem) {
+	warn := func(text string) { all = append(all, Problem{Code: "schedule", Text: text, Warning: true}) }
+	monitored := map[string]Trigger{} // by lock
+	for _, j := range Jobs([]*Function{f}) {
+		monitored[j.Spec.Name] = j.Trigger
+	}
+	for _, t := range f.Triggers {
+		event, _ := f.Config.Predict(t.Source)
+		if t.Disabled || event.Guarantee == trigger.Unlocked {
+			continue
+		}
+		if first := monitored[f.Lock(event.Trigger)]; first.ARN != "" && first.ARN != t.ARN {
+			warn(fmt.Sprintf("missed ticks of %s cannot be detected, because it shares a lock with %s: %s", t.Name(), first.Name(), f.separateLocks()))
+		}
+		text := schedule.WindowWarning(job.Spec{Schedule: t.Schedule, TimeZone: t.TimeZone}, t.Window, time.Now())
+		if text != "" && event.Guarantee != trigger.OneAtATime { // runs without ticks have no order
+			warn(t.Name() + ": " + text)
+		}
+	}
+	return all
+}
+
+// separateLocks says how to get all of a function's schedules monitored.
+func (f *Function) separateLocks() string {
+	if f.Config.Native() {
+		return "use one schedule, or one function for each schedule"
+	}
+	return "use one schedule, or give each schedule a different input"
+}

@@ -1,0 +1,22 @@
+package status
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/schedule"
+)
+
+// windowWarnings names the jobs of a stack whose flexible window is too long. Discovery reports the
+// windows of adopted functions.
+func windowWarnings(jobs []health.Job, now time.Time) (warnings []string) {
+	for _, j := range jobs {
+		if j.Adopted() || j.Disabled {
+			continue
+		}
+		if text := schedule.WindowWarning(j.Spec, j.Window, now); text != "" {
+			warnings = append(warnings, j.Name()+": "+text)
+		}
+	}
+	return warnings
+}
