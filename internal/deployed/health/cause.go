@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -47,7 +48,7 @@ func failedRun(r *control.Record) string {
 	case r.Ended.IsZero():
 		return fmt.Sprintf("the run that started at %s crashed or timed out", formatTime(r.Started))
 	case singleton.Outcome(r.Outcome).Err():
-		return fmt.Sprintf("the run that started at %s ended with outcome %s: %s", formatTime(r.Started), r.Outcome, excerpt(r.Err))
+		return fmt.Sprintf("the run that started at %s ended with outcome %s: %s", formatTime(r.Started), r.Outcome, errtext.Plain(excerpt(r.Err)))
 	}
 	return ""
 }

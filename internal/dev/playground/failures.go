@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -66,8 +67,7 @@ func (f *failures) forget(job string) {
 // summarizeFailure shortens an error for a line that already names the job. It removes the
 // library's prefixes and the middle of a long message, whose cause is often at the end.
 func summarizeFailure(job, message string) string {
-	prefixes := strings.NewReplacer(fmt.Sprintf("singleton: job %q: ", job), "", ": singleton: ", ": ")
-	message = strings.TrimPrefix(prefixes.Replace(message), "singleton: ")
+	message = strings.ReplaceAll(errtext.Plain(message), fmt.Sprintf("job %q: ", job), "")
 	return cut.Middle(show.Clean(strings.TrimSuffix(message, ".")), 200)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -107,7 +108,7 @@ func (r Ran) Text(zone *time.Location) string {
 		text += fmt.Sprintf(" after %s (token %d)", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
 	}
 	if res.Error != "" {
-		text += ": " + res.Error
+		text += ": " + errtext.Plain(res.Error)
 	}
 	text += "."
 	if len(r.skipped) > 0 {

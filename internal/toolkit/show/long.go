@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -74,7 +75,7 @@ func Failure(s control.State, now time.Time) string {
 		return "seems to have died, last heartbeat " + Ago(now, s.Renewed)
 	}
 	verb, _ := In(time.UTC).Outcome(singleton.Result{Outcome: singleton.Outcome(s.Prev.Outcome)})
-	return strings.TrimSuffix(verb+": "+s.Prev.Err, ": ")
+	return strings.TrimSuffix(verb+": "+errtext.Plain(s.Prev.Err), ": ")
 }
 
 // Rerun describes the job's unfinished forced rerun, and returns the flags of the run command

@@ -1,0 +1,33 @@
+// Package errtext rewrites a run's error for an operator. Logs, events and Go's error values keep
+// the original text.
+package errtext
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	// prefix matches a package's name at the start of one of an error's clauses.
+	prefix = regexp.MustCompile(`(^|[:;] |\n)(?:(?:lockkit|singleton): )+`)
+	// request matches the AWS SDK's error. Its groups are the service, the operation and the cause.
+	request = regexp.MustCompile(`(?s)(?:; last attempt: |: )operation error ([\w ]+): (\w+), ` +
+		`(?:exceeded maximum number of attempts, \d+, )?(?:https response error StatusCode: \d+, RequestID: [^,]*, )?(?:api error )?(.+)`)
+)
+
+// Plain removes the prefixes "lockkit:" and "singleton:" from an error. If an AWS request caused the
+// error, the result starts with AWS's reason. An error without those prefixes is the handler's own,
+// so Plain does not change it.
+func Plain(text string) string {
+	if !prefix.MatchString(text) {
+		return text
+	}
+	text = prefix.ReplaceAllString(text, "$1")
+	match := request.FindStringSubmatch(text)
+	if match == nil {
+		return text
+	}
+	service, operation, cause := match[1], match[2], strings.TrimSuffix(match[3], ".")
+	during := strings.TrimSuffix(text, match[0])
+	return cause + " (" + service + " " + operation + "; " + during + ")"
+}
