@@ -123,6 +123,9 @@ func correctValue(field reflect.StructField, value json.RawMessage) []byte {
 	return value
 }
 
+// capitalM matches a unit that can mean months or minutes.
+var capitalM = regexp.MustCompile(`\d\s*M(?:$|[^A-Za-z])`)
+
 // guessDuration parses durations such as 1d, 6 hours, 6H and PT6H.
 func guessDuration(text string) (sum time.Duration, ok bool) {
 	units := map[string]time.Duration{
@@ -131,7 +134,11 @@ func guessDuration(text string) (sum time.Duration, ok bool) {
 		"s": time.Second, "sec": time.Second, "second": time.Second, "ms": time.Millisecond,
 	}
 	rest := strings.ToLower(strings.ReplaceAll(text, " ", ""))
-	if iso, found := strings.CutPrefix(rest, "p"); found {
+	iso, isISO := strings.CutPrefix(rest, "p")
+	if !isISO && capitalM.MatchString(text) {
+		return 0, false
+	}
+	if isISO {
 		date, clock, _ := strings.Cut(iso, "t")
 		if strings.Contains(date, "m") { // months have no fixed length
 			return 0, false

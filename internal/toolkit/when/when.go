@@ -17,7 +17,7 @@
 //	duration = [ "-" ] { number unit }         such as 1d, 2 hours, 1h30m or 1h 30m
 //
 // A T may separate the date and clock, as in RFC 3339. A moment in parentheses must be the
-// same instant in another zone. A weekday must match its date.
+// same instant in another zone, or only the time's zone. A weekday must match its date.
 //
 // # Meaning
 //
@@ -97,7 +97,7 @@ var (
 	parentheses       = regexp.MustCompile(`^([^()]*)\(([^()]*)\)$`)
 )
 
-// toASCII converts full-width characters and typographic dashes to ASCII.
+// toASCII converts full-width characters, typographic dashes and spaces to ASCII.
 func toASCII(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -105,6 +105,8 @@ func toASCII(text string) string {
 			return r - '！' + '!'
 		case unicode.Is(unicode.Pd, r), r == '\u2212':
 			return '-'
+		case unicode.Is(unicode.Zs, r):
+			return ' '
 		}
 		return r
 	}, text)
@@ -196,6 +198,10 @@ func (o Options) moments(text string) ([]Time, error) {
 // inBoth resolves input such as "02:00 CET (01:00 UTC)", where second is the part in
 // parentheses. It returns the times that match both parts, or an error if there are none.
 func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
+	onlyZone := second.days == nil && second.relative == nil && second.clock == nil
+	if onlyZone && m.zones == nil { // as in the AWS console: 02:00 (UTC+01:00)
+		m.zones = second.zones
+	}
 	if second.days == nil {
 		second.days, second.relative = m.days, m.relative
 	}
