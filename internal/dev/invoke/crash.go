@@ -32,6 +32,8 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 		return false, err
 	}
 	defer fmt.Fprintln(o.Log, "--crash compares only DynamoDB tables. Every trial repeated the job's other effects, such as email, files and SQL, without checking them.")
+	o.printNotes()
+	o.notesPrinted = true
 	var baseline [2]trial
 	for i := range baseline {
 		if baseline[i], err = o.crashAfter(ctx, 0, input); err != nil {

@@ -41,8 +41,12 @@ func TestCrashesDetectsNonIdempotentWrite(t *testing.T) {
 	for _, kind := range []string{"set", "add"} {
 		proj := newProject(t)
 		proj.Functions[0].Env["WRITES"] = kind
+		proj.Notes = []string{"a note about the template"}
 		var log, response bytes.Buffer
 		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: proj}, Log: &log, Response: &response})
+		if n := strings.Count(log.String(), proj.Notes[0]); n != 1 {
+			t.Errorf("%s: the note was printed %d times, want once", kind, n)
+		}
 		golden.Text(t, response.String(), kind)
 		if err != nil || ok != (kind == "set") {
 			t.Errorf("%s: got %v, %v", kind, ok, err)

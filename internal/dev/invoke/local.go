@@ -24,6 +24,8 @@ type Options struct {
 	Event              string    // see Input
 	Log                io.Writer // receives the function's log
 	Response           io.Writer // receives the response or error payload
+
+	notesPrinted bool // set for a command that opens several playgrounds
 }
 
 // Local invokes the function in the Lambda emulator, with temporary tables, and runs any
@@ -129,9 +131,8 @@ func (o Options) awaitAsync(ctx context.Context, p *playground.Playground) {
 	}
 }
 
-// withPlayground opens a playground, calls the given function, and closes the playground after
-// all asynchronous invocations have ended. It reports false if one of them failed every attempt.
-func (o Options) withPlayground(ctx context.Context, do func(context.Context, *playground.Playground) (ok bool, err error)) (ok bool, err error) {
+// printNotes prints what the user should know about the project before its job runs.
+func (o Options) printNotes() {
 	for _, note := range slices.Concat(o.Notes, o.Problems) {
 		fmt.Fprintln(o.Log, note)
 	}
@@ -140,6 +141,14 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	}
 	if o.DotEnvNote != "" {
 		fmt.Fprintln(o.Log, o.DotEnvNote)
+	}
+}
+
+// withPlayground opens a playground, calls the given function, and closes the playground after
+// all asynchronous invocations have ended. It reports false if one of them failed every attempt.
+func (o Options) withPlayground(ctx context.Context, do func(context.Context, *playground.Playground) (ok bool, err error)) (ok bool, err error) {
+	if !o.notesPrinted {
+		o.printNotes()
 	}
 	printer := &logPrinter{out: o.Log, pending: map[string][]string{}}
 	o.OnLambdaEvent, o.Listen, o.Alone = printer.observe, "127.0.0.1:0", true

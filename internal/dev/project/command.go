@@ -125,7 +125,7 @@ func parseCommand(text string) (c command, err error) {
 		return c, fmt.Errorf("invalid --command %q: unclosed quote or multiple commands; %s", line, wantCommand)
 	}
 	c.spec.Name, c.fromFlag = target, true
-	if c.fromFile = filepath.Ext(target) == ".json"; c.fromFile {
+	if c.fromFile = strings.EqualFold(filepath.Ext(target), ".json"); c.fromFile {
 		if c.spec, err = readSpec(target); err != nil {
 			return c, fmt.Errorf("--command: %w", err)
 		}

@@ -44,13 +44,13 @@ const digest = `{"name": "digest", "schedule": "rate(1 hour)", "lease": "10s"}`
 
 func TestCommandTakesSettingsFromVariable(t *testing.T) {
 	installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
-	nonGoProject(t, map[string]string{"job.json": digest})
+	nonGoProject(t, map[string]string{"job.json": digest, "UPPER.JSON": digest})
 	env := []string{`SOLOTICK_SPEC={"finishWithin": "6h", "partitions": 4}`, "SOLOTICK_PARTITIONED=true"}
 	for _, c := range []struct {
 		target     string
 		keepEvent  bool
 		partitions int
-	}{{"bill", true, 4}, {"bill", false, 4}, {"job.json", false, 0}} {
+	}{{"bill", true, 4}, {"bill", false, 4}, {"job.json", false, 0}, {"UPPER.JSON", false, 0}} {
 		p, err := load(t, Options{Commands: []string{c.target + "=python3 app.handler"}, KeepEvent: c.keepEvent, Env: env, Wrapper: "/solotick"})
 		if err != nil {
 			t.Fatalf("%+v: %v", c, err)

@@ -32,6 +32,9 @@ func executableError(name string) error {
 // topLevelImport matches an unindented import or require, and captures the package's name.
 var topLevelImport = regexp.MustCompile(`(?m)^(?:(?:import\b[^"'\n]*|\}\s*)\bfrom\s*|import\s*|(?:const|let|var)\s[^=\n]*=\s*require\()["']((?:@[\w.-]+/)?[\w.-]+)["'/]`)
 
+// blockComment matches a comment that starts a line. Elsewhere, "/*" can be part of a string, such as a glob.
+var blockComment = regexp.MustCompile(`(?ms)^[ \t]*/\*.*?\*/`)
+
 // provided lists the modules that work without installation, although npm has packages with their
 // names: solotick's client and Node.js's own modules.
 var provided = strings.Fields(`solotick assert async_hooks buffer child_process cluster console constants crypto dgram dns domain events fs http http2 https
@@ -52,7 +55,7 @@ func checkNodePackages(r *Runtime) error {
 	for at, before := dir, ""; at != before; at, before = filepath.Dir(at), at {
 		parents = append(parents, at)
 	}
-	for _, match := range topLevelImport.FindAllStringSubmatch(source, -1) {
+	for _, match := range topLevelImport.FindAllStringSubmatch(blockComment.ReplaceAllString(source, ""), -1) {
 		name := match[1]
 		if slices.Contains(provided, name) ||
 			slices.ContainsFunc(parents, func(at string) bool { return exists(filepath.Join(at, "node_modules", name)) }) ||

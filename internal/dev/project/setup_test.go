@@ -12,6 +12,9 @@ func TestNodeJobNeedsSetupOnlyForListedPackages(t *testing.T) {
 		"import {\n  Pool,\n} from 'pg';":                  true,
 		`const { Pool } = require("pg/lib");`:              true,
 		`import "pg";`:                                     true,
+		"/*\nconst pg = require('pg');\n*/":                false,
+		"/* a */\nimport 'pg';\n/* b */":                   true,
+		"const all = 'a/*';\nimport 'pg'; /* b */":         true,
 		`import _ from "installed";`:                       false,
 		`import { Pool } from "gp";`:                       false, // a typo, which the run reports
 		`import path from "path";`:                         false,
