@@ -189,7 +189,7 @@ func TestRetryOfAdoptedFunction(t *testing.T) {
 	l := newLayer(t)
 	c := &campaign{addresses: []string{"a", "b", "c"}, invalid: []string{"b"}, responses: map[string]error{}}
 	l.work = c.work
-	l.want(exitOK, "run report --tick 2025-03-04")
+	l.want(exitOK, "run report --tick 2025-03-04", `skipped 1 item: "b"`)
 	const retry = "run report --skipped --yes --tick 2025-03-04"
 	c.invalid, c.sent, l.old = nil, nil, true
 	l.want(exitCannotRun, retry, "too old for --skipped")
@@ -197,6 +197,9 @@ func TestRetryOfAdoptedFunction(t *testing.T) {
 	if l.want(exitOK, retry); !slices.Equal(c.sent, []string{"b"}) {
 		t.Errorf("sent %q, want only the skipped item", c.sent)
 	}
+	l.omits("skipped 1 item:")
+	l.want(exitOK, "history report", "--skipped")
+	l.omits("--resend")
 }
 
 // Package compat checks how the releases read the event.

@@ -42,7 +42,11 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 			if s.Token == before.Token { // the function did not acquire the lock, so it may never start
 				return ran, nil
 			}
-			r.Report(fmt.Sprintf("Tick %s: the run crashed, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), ran.Error))
+			verb := "crashed"
+			if ran.raised {
+				verb = "failed"
+			}
+			r.Report(fmt.Sprintf("Tick %s: the run %s, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), verb, ran.Error))
 			crashed, ran.Error = false, ""
 		}
 		if !s.Tick.Before(ran.Tick) || !worthWaiting(s, c.Now()) || slices.ContainsFunc(failedRuns(s), isNew) {

@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/why"
@@ -33,6 +34,7 @@ type Ran struct {
 	Notices   []health.Notice   `json:"notices,omitempty" doc:"work that the completed tick may lack, as in the status output"`
 
 	followed bool                 // the tick took several invocations
+	raised   bool                 // the handler reported the error, so its process did not crash
 	note     string               // why the tick needed no invocation
 	skipped  []events.SkippedItem // the items that the completed tick skipped
 }
@@ -127,6 +129,9 @@ func (r Ran) Text(zone *time.Location) string {
 // handler's own return value instead of a solotick result, the run completed.
 func adoptedResult(lock string, tick time.Time, out Invocation, after control.State) Ran {
 	ran := out.result()
+	if out.Failed != "" && ran.Outcome == operator.NoOutcome {
+		ran = ran.withException(out.Payload)
+	}
 	last := cmp.Or(after.Prev, &control.Record{})
 	recorded := out.RequestID != "" && last.RequestID == out.RequestID && !last.Ended.IsZero() && !after.Held()
 	switch {
@@ -137,6 +142,11 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 		return ran
 	}
 	ran = Ran{Outcome: string(singleton.Completed)}
+	for _, item := range after.Skipped { // the handler's response does not list them
+		if item.Tick.Equal(tick) {
+			ran.skipped = append(ran.skipped, item)
+		}
+	}
 	if json.Valid(out.Payload) && string(out.Payload) != "null" {
 		ran.Response = out.Payload
 	}
@@ -147,6 +157,22 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 		}
 	}
 	return ran
+}
+
+// withException adds the type of a handler's exception to the error, because a message alone can be
+// unclear or empty. It changes nothing if the report is Lambda's own, as after a timeout.
+func (r Ran) withException(payload []byte) Ran {
+	var report runtimeapi.Report
+	_ = json.Unmarshal(payload, &report) // an invalid report has no type
+	group, _, _ := strings.Cut(report.Type, ".")
+	if slices.Contains([]string{"", "Runtime", "Sandbox", "Function", "Extension"}, group) {
+		return r
+	}
+	r.raised = true
+	if unnamedInGo := slices.Contains([]string{"errorString", "wrapError", "wrapErrors", "joinError"}, report.Type); !unnamedInGo {
+		r.Error = runtimeapi.Failure{Report: payload}.Text()
+	}
+	return r
 }
 
 // continues reports whether the outcome means that another invocation handles the requested tick,

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -100,7 +101,10 @@ func CheckTicks(c *operator.Client, j health.Job) error {
 // publishes one event at the start, so a record exists even if the CLI is killed, and one at the
 // end. A failure to publish does not prevent the run.
 func runManually(ctx context.Context, c *operator.Client, j health.Job, tick events.Tick, by, reason string, run func() (Invocation, error)) (Invocation, error) {
-	if isResend(tick.Rerun) {
+	switch {
+	case itemloop.IsRetry(tick.Rerun):
+		reason = operator.WithFlag("--skipped", reason)
+	case isResend(tick.Rerun):
 		reason = operator.WithFlag("--resend", reason)
 	}
 	request := events.ControlChanged{
