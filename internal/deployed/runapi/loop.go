@@ -36,6 +36,9 @@ type loopRequest struct {
 	// The errors of "handle". RetryAfter is in seconds, and is valid for every call.
 	Skip       *string
 	RetryAfter *float64
+
+	// Failure precedes an exception that leaves the loop. It does not answer the call.
+	Failure *functionFailure
 }
 
 // loopCall is the response to POST /loop. It asks the client to call one of its functions
@@ -60,6 +63,8 @@ type loop struct {
 	step    int         // the call that awaits an answer, or 0
 	request loopRequest // the latest request
 	err     error       // the coroutine's result
+
+	failure *functionFailure // the exception with which the client left the loop, if it has causes
 }
 
 // askFunc sends a call to the client and returns the answer.
@@ -86,6 +91,9 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 	switch {
 	case in.Start == "" && (in.Step != l.step || l.step == 0):
 		return nil, invalid(fmt.Sprintf("invalid Step %d: must be the step of the loop's unanswered call", in.Step))
+	case in.Start == "" && in.Failure != nil:
+		l.failure = in.Failure
+		return struct{}{}, nil
 	case in.Start == "":
 	case l.resume != nil:
 		return s.secondLoop()
@@ -155,6 +163,9 @@ func (l *loop) start(run func(askFunc) error) {
 func (l *loop) end() error {
 	if l.stop != nil {
 		l.stop()
+	}
+	if l.err != nil && l.failure != nil {
+		return &abandonedError{error: l.err, failure: *l.failure}
 	}
 	return l.err
 }

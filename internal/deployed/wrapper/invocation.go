@@ -143,7 +143,7 @@ func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
 //nolint:contextcheck // the runtime's lifetime is independent of the run's context
 func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	endRequests := i.runAPI.Serve(ctx, run)
-	defer func() { err = cmp.Or(err, endRequests()) }()
+	defer func() { err = runapi.RunError(err, endRequests()) }()
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	ended := i.runtime.ended

@@ -1,0 +1,43 @@
+package runapi
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+func TestRunErrorAddsCausesOfReportedFailure(t *testing.T) {
+	abandoned := &abandonedError{error: errLoopAbandoned, failure: functionFailure{
+		Message: "could not send", Causes: []string{"URLError: no route", "TimeoutError"},
+	}}
+	for _, c := range []struct {
+		name              string
+		handler, requests error
+		want              string
+	}{
+		{"chain", errors.New("RuntimeError: could not send"), abandoned, "RuntimeError: could not send: URLError: no route: TimeoutError"},
+		{"quoted cause", errors.New("could not send: no route"), abandoned, "could not send: no route: TimeoutError"},
+		{"other exception", errors.New("KeyError: 'a'"), abandoned, "KeyError: 'a'"},
+		{"caught exception", nil, abandoned, errLoopAbandoned.Error()},
+		{"no report", context.Canceled, errLoopAbandoned, context.Canceled.Error()},
+	} {
+		got := RunError(c.handler, c.requests)
+		if got.Error() != c.want || (c.handler != nil && !errors.Is(got, c.handler)) {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestReportedFailureDoesNotAnswerTheCall(t *testing.T) {
+	w := newFixture(t)
+	calls := ""
+	res, err := w.run(noon, func(*singleton.Run) error {
+		calls = w.converse(`{"Start": "items"}`, `{STEP, "Keys": ["a"], "More": false}`, `{STEP, "Failure": {"Message": "m", "Causes": ["c"]}}`)
+		return nil
+	})
+	if _, kept := errors.AsType[*abandonedError](err); calls != "list handle " || res.Outcome != singleton.Failed || !kept {
+		t.Errorf("calls %q, outcome %s, error %v", calls, res.Outcome, err)
+	}
+}
