@@ -11,14 +11,17 @@ import type { Write } from "./writes.js";
  *
  * It records requests instead of sending them, and rejects the requests that the wrapper would
  * reject. It does not evaluate conditions. To test crashes, use `solotick invoke`.
+ *
+ * After an error or RetryAfter, a test can call the loop again to resume it. The wrapper resumes only
+ * in the next run, so a handler must not retry its loop.
  */
 declare class FakeRun extends Run {
     #private;
     /** A loop returns false after this many pages or items, as at a deadline. RetryAfter does so too. */
     yieldAfter: number;
-    /** Simulates a retry after the loop: the loop returns true without calling any function. */
+    /** Simulates a retry after the loop: the loop returns true without calling any function, and the cursor is "null" unless you pass one. */
     loopFinished: boolean;
-    /** The job's maxCursor. The default is the largest valid setting, but a job that does not set it has 512. */
+    /** The job's maxCursor. Without it, a checkpoint or key that needs more than the wrapper's default of 512 causes a warning. */
     maxCursor: number;
     /** @type {Write[]} */
     writes: Write[];

@@ -9,10 +9,16 @@ const { problems, show } = require("./writes.js");
 
 const maxWrites = 99;
 const cursorLimit = 4096;
+const defaultMaxCursor = 512;
 const defaultMaxSkips = 5;
+// The wrapper's cursor for list has this many bytes of field names, and this many keys.
+const [keyFields, keysInCursor] = [83, 3];
 
 /** Ends a loop that leaves work for the next run. */
 class Yield extends Error {}
+
+/** Ends a loop whose function has thrown RetryAfter. */
+class Wait extends Yield {}
 
 /**
  * A run for unit tests.
@@ -23,6 +29,9 @@ class Yield extends Error {}
  *
  * It records requests instead of sending them, and rejects the requests that the wrapper would
  * reject. It does not evaluate conditions. To test crashes, use `solotick invoke`.
+ *
+ * After an error or RetryAfter, a test can call the loop again to resume it. The wrapper resumes only
+ * in the next run, so a handler must not retry its loop.
  */
 class FakeRun extends Run {
   /** @type {Write[]} */
@@ -40,20 +49,32 @@ class FakeRun extends Run {
 
   /** @type {"" | "a commit" | "a yield" | "a finished loop"} what restricts further requests */
   #after = "";
+  /** Whether another loop would be the run's second. */
   #looped = false;
   #steps = 0;
   #skips = 0;
+  /** @type {Set<string>} The page tokens that the loop has reached, in any run. */
+  #tokens = new Set();
+  #warnsOfSize;
 
   /** @param {Info & {yieldAfter?: number, loopFinished?: boolean, maxCursor?: number}} [options] */
-  constructor({ yieldAfter = Infinity, loopFinished = false, maxCursor = cursorLimit, ...info } = {}) {
+  constructor({ yieldAfter = Infinity, loopFinished = false, maxCursor, ...info } = {}) {
     if (!(yieldAfter >= 1)) throw new RangeError(`invalid yieldAfter ${show(yieldAfter)}: must be at least 1`);
     super(info);
     /** A loop returns false after this many pages or items, as at a deadline. RetryAfter does so too. */
     this.yieldAfter = yieldAfter;
-    /** Simulates a retry after the loop: the loop returns true without calling any function. */
+    /** Simulates a retry after the loop: the loop returns true without calling any function, and the cursor is "null" unless you pass one. */
     this.loopFinished = loopFinished;
-    /** The job's maxCursor. The default is the largest valid setting, but a job that does not set it has 512. */
-    this.maxCursor = maxCursor;
+    /** The job's maxCursor. Without it, a checkpoint or key that needs more than the wrapper's default of 512 causes a warning. */
+    this.maxCursor = maxCursor ?? cursorLimit;
+    this.#warnsOfSize = maxCursor === undefined;
+    this.#resume();
+  }
+
+  /** Sets the cursor that the next call of the handler sees. */
+  #resume() {
+    this.cursor = this.checkpoints.at(-1) ?? this.cursor;
+    if (this.loopFinished) this.cursor ||= "null";
   }
 
   /**
@@ -65,7 +86,7 @@ class FakeRun extends Run {
    */
   async during(handler) {
     if (override.run) throw new Error("another FakeRun is in use: run these tests one at a time");
-    this.cursor = this.checkpoints.at(-1) ?? this.cursor;
+    this.#resume();
     if (this.#after !== "a commit") [this.#after, this.#looped, this.#steps, this.retryAfter] = ["", false, 0, undefined];
     override.run = this;
     try {
@@ -89,12 +110,21 @@ class FakeRun extends Run {
       return;
     }
     if (this.#after && !(this.#after === "a finished loop" && route === "commit")) throw refused(`${route} is not allowed after ${this.#after}`);
-    if (route === "checkpoint" && (typeof body.Cursor !== "string" || !body.Cursor || Buffer.byteLength(body.Cursor) > this.maxCursor)) {
-      throw refused(`invalid cursor ${show(body.Cursor)}: must be a string of 1 to ${this.maxCursor} bytes`);
+    if (route === "checkpoint") {
+      checkCursor(body.Cursor, this.maxCursor);
+      this.#warnOfSize("a checkpoint", Buffer.byteLength(body.Cursor));
     }
     this.#write(body.TransactItems ?? []);
     if (route === "checkpoint") this.checkpoints.push(body.Cursor);
     else [this.committed, this.#after] = [true, "a commit"];
+  }
+
+  /** @param {string} subject @param {number} needed */
+  #warnOfSize(subject, needed) {
+    if (!this.#warnsOfSize || needed <= defaultMaxCursor) return;
+    this.#warnsOfSize = false;
+    console.warn(`solotick: ${subject} needs a maxCursor of ${needed} bytes, but the wrapper's default is ${defaultMaxCursor}: ` +
+      "shorten it, or raise maxCursor in SOLOTICK_SPEC and pass the same maxCursor to FakeRun");
   }
 
   /** @param {Write[]} writes */
@@ -112,16 +142,21 @@ class FakeRun extends Run {
    * @returns {Promise<boolean>}
    */
   async loop(start, functions) {
-    if (this.#after === "a yield") return false;
+    if (this.#after === "a yield" && this.#looped) return false;
     if (this.#after === "a commit") throw refused("a loop is not allowed after a commit");
-    if (this.#looped) throw refused("a run can have only one loop");
+    if (this.#looped) throw refused("a run can have only one loop: do not call it again to retry the code after it");
     if ((start.MaxSkips ?? 0) < 0) throw refused("maxSkips must not be negative");
-    this.#looped = true;
+    [this.#after, this.#looped] = ["", true];
     const loop = start.Start === "pages" ? this.#pages : start.Tokens ? this.#tokenItems : this.#keyItems;
     try {
-      if (!this.loopFinished) await loop.call(this, start, functions, JSON.parse(this.cursor ?? "null"));
+      if (this.loopFinished) console.warn("solotick: the loop has already finished, so this run skips it: variables that the loop fills are empty");
+      else await loop.call(this, start, functions, JSON.parse(this.cursor ?? "null"));
     } catch (error) {
-      if (!(error instanceof Yield)) throw error;
+      const yielded = error instanceof Yield;
+      const resumable = !yielded || error instanceof Wait;
+      this.#looped = !resumable;
+      this.#resume(); // if a test calls its handler again, the handler's setup must see a cursor
+      if (!yielded) throw error;
       this.#after = "a yield";
       return false;
     }
@@ -135,7 +170,7 @@ class FakeRun extends Run {
       this.#step();
       const { TransactItems: writes, Next: next } = await this.#call(functions, "page", { cursor });
       if (next === null) return this.#write(writes);
-      await this.#advance(cursor = next, writes);
+      this.#advance(cursor = next, writes);
     }
   }
 
@@ -147,10 +182,11 @@ class FakeRun extends Run {
       const listed = await this.#call(functions, "list", { after });
       more = listed.More;
       if (more && listed.Keys.length === 0) throw refused("list returned no items, but reported more: use listPage for a list that can have empty pages");
-      checkKeys(listed.Keys, seen, Math.floor((this.maxCursor - 83) / 3)); // a cursor has up to three keys
+      checkKeys(listed.Keys, seen, Math.floor((this.maxCursor - keyFields) / keysInCursor));
+      for (const key of listed.Keys) this.#warnOfSize("an item key", keyFields + keysInCursor * size(key));
       for (const [index, key] of listed.Keys.entries()) {
         if (start.Partitioned || this.owns(key)) await this.#handle(start, functions, index, key);
-        await this.#advance({ after_item: after = key }, []);
+        this.#advance({ after_item: after = key }, []);
       }
     }
   }
@@ -158,7 +194,9 @@ class FakeRun extends Run {
   /** @param {Start} start @param {Functions} functions @param {any} cursor */
   async #tokenItems(start, functions, cursor) {
     let { token, handled } = cursor ?? { token: null, handled: [] };
-    const tokens = new Set([JSON.stringify(token)]);
+    const tokens = this.#tokens;
+    if (token === null || !tokens.has(JSON.stringify(token))) tokens.clear(); // the list starts, or a test has replaced the cursor
+    tokens.add(JSON.stringify(token));
     for (;;) {
       /** @type {{Keys: string[], Next: unknown}} */
       const { Keys: keys, Next: next } = await this.#call(functions, "list_page", { cursor: token });
@@ -203,9 +241,9 @@ class FakeRun extends Run {
   async #call(functions, name, call) {
     const reply = await functions[name]?.(call);
     encode(reply);
+    if (!("RetryAfter" in reply)) return reply;
     this.retryAfter = reply.RetryAfter;
-    if ("RetryAfter" in reply) throw new Yield();
-    return reply;
+    throw new Wait();
   }
 
   /**
@@ -213,10 +251,13 @@ class FakeRun extends Run {
    * @param {unknown} next
    * @param {Write[]} writes
    */
-  async #advance(next, writes) {
+  #advance(next, writes) {
     const text = JSON.stringify(next);
     if (text === this.cursor || this.checkpoints.includes(text)) throw refused(`the position ${text} is repeated`);
-    await this.checkpoint(text, writes);
+    if (this.#after) throw refused(`checkpoint is not allowed after ${this.#after}`); // the page function has called commit
+    checkCursor(text, cursorLimit); // maxCursor does not limit a page token
+    this.#write(writes);
+    this.checkpoints.push(text);
   }
 }
 
@@ -231,6 +272,13 @@ function refused(message) {
  */
 function size(text) {
   return Buffer.byteLength(JSON.stringify(text)) - 2;
+}
+
+/** @param {unknown} cursor @param {number} limit */
+function checkCursor(cursor, limit) {
+  if (typeof cursor !== "string" || !cursor || Buffer.byteLength(cursor) > limit) {
+    throw refused(`invalid cursor ${show(cursor)}: must be a string of 1 to ${limit} bytes`);
+  }
 }
 
 /** @param {string[]} keys @param {Set<string>} seen @param {number} limit */

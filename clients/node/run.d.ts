@@ -6,18 +6,19 @@ export { Run };
 export { RunError };
 export { Skip };
 import type { Write } from "./writes.js";
+export type Page<T, Next> = readonly [readonly T[], Next] | Promise<readonly [readonly T[], Next]>;
 export type Loop<T> = {
     /**
      * returns the items after
      * a key in a stable order, and whether more follow. The first key is "".
      */
-    list?: (after: string) => [T[], boolean] | Promise<[T[], boolean]>;
+    list?: (after: string) => Page<T, boolean>;
     /**
      * returns a page of items,
      * which can be empty, and the next token. Tokens follow the rules for the cursor of pages. Do not use
      * an offset as the token if handled items leave the list.
      */
-    listPage?: (token: any) => [T[], unknown] | Promise<[T[], unknown]>;
+    listPage?: (token: any) => Page<T, unknown>;
     /**
      * returns the item's unique key.
      */
@@ -53,26 +54,6 @@ export type Start = {
     Partitioned?: true;
 };
 export type Functions = Record<string, (call: any) => Promise<any>>;
-/** @import { Write } from "./writes.js" */
-/**
- * A loop has either list or listPage. Both may throw RetryAfter.
- * @template T
- * @typedef {object} Loop
- * @property {(after: string) => [T[], boolean] | Promise<[T[], boolean]>} [list] returns the items after
- *   a key in a stable order, and whether more follow. The first key is "".
- * @property {(token: any) => [T[], unknown] | Promise<[T[], unknown]>} [listPage] returns a page of items,
- *   which can be empty, and the next token. Tokens follow the rules for the cursor of pages. Do not use
- *   an offset as the token if handled items leave the list.
- * @property {(item: T) => string} key returns the item's unique key.
- * @property {(item: T, idempotencyKey: string) => unknown} handle must make its effect durable before it
- *   returns. It may throw Skip or RetryAfter. Any other error fails the run.
- * @property {boolean} [partitioned] means that the list already selects this run's partition, like a Scan
- *   with Segment. Otherwise, the loop handles only the keys that the run owns.
- * @property {number} [maxSkips] consecutive items that may be skipped before the run fails. The default is 5.
- */
-/** @typedef {{tick?: Date | null, since?: Date | null, cursor?: string | null, token?: number, partition?: number, partitions?: number, final?: boolean}} Info */
-/** @typedef {{Start: string, MaxSkips?: number, Tokens?: true, Partitioned?: true}} Start the request that starts a loop */
-/** @typedef {Record<string, (call: any) => Promise<any>>} Functions the answers to the wrapper's calls */
 /** A rejected request. The code is DynamoDB's, or one such as LeaseLost, NoRun or WrapperTooOld. */
 declare class RunError extends Error {
     code: string;
@@ -111,7 +92,10 @@ declare class Run {
     tick: Date | null;
     /** The start of the interval: usually the last completed tick. */
     since: Date | null;
-    /** The checkpoint that this run resumes from, or null. */
+    /**
+     * The checkpoint that this run resumes from. It is null only if the work starts from the beginning.
+     * After a finished loop, it is the last checkpoint, or the text "null" if the loop stored none.
+     */
     cursor: string | null;
     /** The fencing token, which increases with each holder of the lock. */
     token: number;
@@ -129,15 +113,15 @@ declare class Run {
     owns(key: string): boolean;
     /**
      * Applies up to 99 writes and completes the tick, atomically. Call it at most once.
-     * @param {Write[]} [writes]
+     * @param {readonly Write[]} [writes]
      */
-    commit(writes?: Write[]): Promise<void>;
+    commit(writes?: readonly Write[]): Promise<void>;
     /**
      * Applies up to 99 writes and saves the cursor, atomically.
      * @param {string} cursor
-     * @param {Write[]} [writes]
+     * @param {readonly Write[]} [writes]
      */
-    checkpoint(cursor: string, writes?: Write[]): Promise<void>;
+    checkpoint(cursor: string, writes?: readonly Write[]): Promise<void>;
     /**
      * Adds n to a counter in the run's result.
      * @param {string} name
@@ -159,10 +143,10 @@ declare class Run {
      * The result is false if the next run must continue the loop: return from the handler immediately.
      * A run can have only one loop.
      * @template [C=any]
-     * @param {(cursor: C | undefined) => [Write[], C | null | undefined] | Promise<[Write[], C | null | undefined]>} page
+     * @param {(cursor: C | undefined) => Page<Write, C | null | undefined>} page
      * @returns {Promise<boolean>}
      */
-    pages<C = any>(page: (cursor: C | undefined) => [Write[], C | null | undefined] | Promise<[Write[], C | null | undefined]>): Promise<boolean>;
+    pages<C = any>(page: (cursor: C | undefined) => Page<Write, C | null | undefined>): Promise<boolean>;
     /**
      * Handles this partition's items one at a time. A crash repeats at most one item. The result is the
      * same as for pages.

@@ -8,12 +8,18 @@ const { problems, show, toBase64 } = require("./writes.js");
 /** @import { Write } from "./writes.js" */
 
 /**
+ * The result of a list or page function.
+ * @template T, Next
+ * @typedef {readonly [readonly T[], Next] | Promise<readonly [readonly T[], Next]>} Page
+ */
+
+/**
  * A loop has either list or listPage. Both may throw RetryAfter.
  * @template T
  * @typedef {object} Loop
- * @property {(after: string) => [T[], boolean] | Promise<[T[], boolean]>} [list] returns the items after
+ * @property {(after: string) => Page<T, boolean>} [list] returns the items after
  *   a key in a stable order, and whether more follow. The first key is "".
- * @property {(token: any) => [T[], unknown] | Promise<[T[], unknown]>} [listPage] returns a page of items,
+ * @property {(token: any) => Page<T, unknown>} [listPage] returns a page of items,
  *   which can be empty, and the next token. Tokens follow the rules for the cursor of pages. Do not use
  *   an offset as the token if handled items leave the list.
  * @property {(item: T) => string} key returns the item's unique key.
@@ -27,6 +33,8 @@ const { problems, show, toBase64 } = require("./writes.js");
 /** @typedef {{tick?: Date | null, since?: Date | null, cursor?: string | null, token?: number, partition?: number, partitions?: number, final?: boolean}} Info */
 /** @typedef {{Start: string, MaxSkips?: number, Tokens?: true, Partitioned?: true}} Start the request that starts a loop */
 /** @typedef {Record<string, (call: any) => Promise<any>>} Functions the answers to the wrapper's calls */
+
+const maxCauses = 5; // a chain can be circular
 
 /** A rejected request. The code is DynamoDB's, or one such as LeaseLost, NoRun or WrapperTooOld. */
 class RunError extends Error {
@@ -76,6 +84,7 @@ class Run {
   #partition;
   #partitionRead = false;
   #warned = false;
+  #followsLoop = false;
 
   /** @param {Info} [info] */
   constructor({ tick = null, since = null, cursor = null, token = 1, partition = 0, partitions = 1, final = false } = {}) {
@@ -83,7 +92,10 @@ class Run {
     this.tick = tick;
     /** The start of the interval: usually the last completed tick. */
     this.since = since;
-    /** The checkpoint that this run resumes from, or null. */
+    /**
+     * The checkpoint that this run resumes from. It is null only if the work starts from the beginning.
+     * After a finished loop, it is the last checkpoint, or the text "null" if the loop stored none.
+     */
     this.cursor = cursor;
     /** The fencing token, which increases with each holder of the lock. */
     this.token = token;
@@ -113,16 +125,21 @@ class Run {
 
   /**
    * Applies up to 99 writes and completes the tick, atomically. Call it at most once.
-   * @param {Write[]} [writes]
+   * @param {readonly Write[]} [writes]
    */
   async commit(writes = []) {
-    await this.send("commit", { TransactItems: writes });
+    const followsLoop = this.#followsLoop;
+    this.#followsLoop = false;
+    await this.send("commit", { TransactItems: writes }).catch((error) => {
+      const loopHasCommitted = followsLoop && String(error).includes("Commit only once");
+      throw loopHasCommitted ? tooOld("commit after a loop") : error;
+    });
   }
 
   /**
    * Applies up to 99 writes and saves the cursor, atomically.
    * @param {string} cursor
-   * @param {Write[]} [writes]
+   * @param {readonly Write[]} [writes]
    */
   async checkpoint(cursor, writes = []) {
     await this.send("checkpoint", { Cursor: cursor, TransactItems: writes });
@@ -152,7 +169,7 @@ class Run {
    * The result is false if the next run must continue the loop: return from the handler immediately.
    * A run can have only one loop.
    * @template [C=any]
-   * @param {(cursor: C | undefined) => [Write[], C | null | undefined] | Promise<[Write[], C | null | undefined]>} page
+   * @param {(cursor: C | undefined) => Page<Write, C | null | undefined>} page
    * @returns {Promise<boolean>}
    */
   pages(page) {
@@ -202,7 +219,7 @@ class Run {
         try {
           result = await loop.handle(/** @type {T} */ (listed[call.index]), call.idempotency_key);
         } catch (error) {
-          if (error instanceof Skip) return { Skip: Buffer.from(error.message).toString() }; // replaces invalid Unicode
+          if (error instanceof Skip) return { Skip: valid(error.message) };
           throw error;
         }
         if (result instanceof Error) throw new TypeError(`handle returned ${result}: it must throw its errors`);
@@ -229,12 +246,31 @@ class Run {
   async loop(start, functions) {
     let call = await this.send("loop", start);
     for (let answer; (answer = functions[call.call]);) {
-      call = await this.send("loop", { Step: call.step, ...(await answer(call)) });
+      const reply = await answer(call).catch(async (error) => {
+        await this.#reportCauses(call.step, error);
+        throw error;
+      });
+      call = await this.send("loop", { Step: call.step, ...reply });
     }
     if (call.call !== "committed" && call.call !== "yielded") {
       throw new RunError("ClientTooOld", `unknown call ${show(call.call)}: remove the bundled solotick module to use the layer's`);
     }
-    return call.call === "committed";
+    this.#followsLoop = call.call === "committed";
+    return this.#followsLoop;
+  }
+
+  /**
+   * Sends the chain of Error.cause to the wrapper, because Lambda's runtime omits it from the error.
+   * @param {number} step
+   * @param {any} error
+   */
+  async #reportCauses(step, error) {
+    try {
+      const causes = causesOf(error);
+      if (causes.length > 0) await this.send("loop", { Step: step, Failure: { Message: valid(error.message), Causes: causes } });
+    } catch {
+      // Nothing may replace the error, and an older wrapper rejects the request.
+    }
   }
 
   /**
@@ -246,6 +282,26 @@ class Run {
   send(route, body) {
     return send(route, body);
   }
+}
+
+/**
+ * Returns the chained causes of an error, from the outermost.
+ * @param {any} error
+ */
+function causesOf(error) {
+  const causes = [];
+  for (let { cause } = error; cause && causes.length < maxCauses; { cause } = cause) {
+    causes.push(valid(typeof cause === "string" || cause instanceof Error ? String(cause) : show(cause)));
+  }
+  return causes;
+}
+
+/**
+ * Replaces invalid Unicode.
+ * @param {string} text
+ */
+function valid(text) {
+  return Buffer.from(text).toString();
 }
 
 /**
@@ -305,6 +361,11 @@ async function send(route, body) {
   throw explain(route, JSON.parse(data ?? "{}"), String(result.__type).replace(/.*#/, ""), String(result.message ?? result.Message));
 }
 
+/** @param {string} missing */
+function tooOld(missing) {
+  return new RunError("WrapperTooOld", `the wrapper does not support ${missing}: upgrade the solotick layer and redeploy the function`);
+}
+
 /**
  * Restates the wrapper's error in the client's terms.
  * @param {string} route
@@ -317,7 +378,7 @@ function explain(route, sent, code, message) {
   if (code === "UnknownOperationException") missing = `/${route}`;
   else if (sent.Start && message.includes("unknown field")) missing = sent.Tokens ? "listPage" : "partitioned";
   else if ("RetryAfter" in sent && message.startsWith("Next is missing")) missing = "RetryAfter in a page function";
-  if (missing) return new RunError("WrapperTooOld", `the wrapper does not support ${missing}: upgrade the solotick layer and redeploy the function`);
+  if (missing) return tooOld(missing);
   if (message.includes("raise MaxCursor")) message += " (maxCursor in SOLOTICK_SPEC)";
   const [problem] = code === "SerializationException" ? problems(sent.TransactItems ?? []) : [];
   return new RunError(code, problem ?? message);

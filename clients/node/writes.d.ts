@@ -5,10 +5,10 @@ export { problems };
 export { show };
 export { toBase64 };
 export type Write = {
-    Put?: object;
-    Update?: object;
-    Delete?: object;
-    ConditionCheck?: object;
+    Put?: object | undefined;
+    Update?: object | undefined;
+    Delete?: object | undefined;
+    ConditionCheck?: object | undefined;
 };
 /**
  * Converts actions with plain values, as for DynamoDBDocumentClient, to DynamoDB JSON.
@@ -16,10 +16,10 @@ export type Write = {
  *     await run.commit(marshal([{ Put: { TableName: "t", Item: { id: "a", total: 9.5 } } }]));
  *
  * Every value is treated as plain, so { S: "a" } becomes a map. Undefined fields are omitted.
- * @param {Write[]} writes
+ * @param {readonly Write[]} writes
  * @returns {Write[]}
  */
-declare function marshal(writes: Write[]): Write[];
+declare function marshal(writes: readonly Write[]): Write[];
 /**
  * Yields the reasons why the wrapper would reject writes that were decoded from JSON.
  * @param {unknown} writes

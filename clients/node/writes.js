@@ -5,7 +5,7 @@ const { util } = require("./builtins.js");
 
 /**
  * An action of TransactWriteItems, as for DynamoDBClient: { Put: { TableName: "t", Item: { id: { S: "a" } } } }.
- * @typedef {{Put?: object, Update?: object, Delete?: object, ConditionCheck?: object}} Write
+ * @typedef {{Put?: object | undefined, Update?: object | undefined, Delete?: object | undefined, ConditionCheck?: object | undefined}} Write
  */
 
 const maxDepth = 32;
@@ -24,7 +24,7 @@ const required = new Map([
  *     await run.commit(marshal([{ Put: { TableName: "t", Item: { id: "a", total: 9.5 } } }]));
  *
  * Every value is treated as plain, so { S: "a" } becomes a map. Undefined fields are omitted.
- * @param {Write[]} writes
+ * @param {readonly Write[]} writes
  * @returns {Write[]}
  */
 function marshal(writes) {

@@ -16,7 +16,8 @@ import (
 )
 
 // otherWrapper responds as other releases do. The first path element names the release: "first"
-// has neither /loop nor partitions, "keys" has the first /loop, and "future" has an unknown call.
+// has neither /loop nor partitions, "keys" has the first /loop, which completes the tick, and "future" has an
+// unknown call.
 func otherWrapper(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	reject := func(code, message string) {
@@ -31,6 +32,8 @@ func otherWrapper(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"call": "other", "step": 1}`)
 	case r.URL.Path == "/first/loop":
 		reject("UnknownOperationException", "unknown path")
+	case r.URL.Path == "/keys/commit":
+		reject("RunRefused", "a run can call Commit only once: pass all items in one call")
 	case strings.Contains(text, "Tokens"), strings.Contains(text, "Partitioned"):
 		reject("SerializationException", `invalid request: json: unknown field \"Tokens\"`)
 	case strings.Contains(text, "RetryAfter"):
@@ -54,6 +57,8 @@ func TestClientReportsOtherWrappers(t *testing.T) {
 			{wrapper.URL + "/first", "pages", "caught WrapperTooOld: "},
 			{wrapper.URL + "/keys", "segment", "caught WrapperTooOld: "},
 			{wrapper.URL + "/keys", "waiting page", "caught WrapperTooOld: "},
+			{wrapper.URL + "/keys", "commit after loop", "caught WrapperTooOld: "},
+			{wrapper.URL + "/keys", "invalid commit", "caught RunRefused: "},
 			{wrapper.URL + "/keys", "items", "true"},
 		} {
 			if out, err := j.script(j.Context(), []string{"SOLOTICK_RUN=" + c.url}, c.scenario); err != nil || !strings.HasPrefix(out, c.want) {

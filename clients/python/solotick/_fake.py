@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import logging
+import warnings
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from datetime import datetime
@@ -13,11 +15,18 @@ from ._run import Functions, Run, RunError, encode, overrides
 from ._writes import Write
 
 _MAX_CURSOR = 4096
+_DEFAULT_MAX_CURSOR = 512
 _DEFAULT_MAX_SKIPS = 5
+# The wrapper's cursor for list_after has this many bytes of field names, and this many keys.
+_KEY_FIELDS, _KEYS_IN_CURSOR = 83, 3
 
 
 class _Yield(Exception):
     """Ends a loop that leaves work for the next run."""
+
+
+class _Wait(_Yield):
+    """Ends a loop whose function has raised RetryAfter."""
 
 
 class FakeRun(Run):
@@ -31,20 +40,27 @@ class FakeRun(Run):
     reject. It does not evaluate conditions. Another with statement is the tick's next run.
 
     yield_after=N makes a loop return False after N pages or items, as at a deadline. RetryAfter
-    does so too. loop_finished=True simulates a retry after the loop: the loop returns True without
-    calling any function. max_cursor is the job's maxCursor; the default is the largest valid setting,
-    but a job that does not set it has 512. To test crashes, use `solotick invoke`."""
+    does so too. After an exception or RetryAfter, a test can call the loop again to resume it. The
+    wrapper resumes only in the next run, so a handler must not retry its loop.
+
+    loop_finished=True simulates a retry after the loop: the loop returns True without calling any
+    function, and the cursor is "null" unless you pass one.
+
+    max_cursor is the job's maxCursor. Without it, a checkpoint or key that needs more than the
+    wrapper's default of 512 causes a warning. To test crashes, use `solotick invoke`."""
 
     def __init__(
         self, *, tick: datetime | None = None, since: datetime | None = None, cursor: str | None = None,
         token: int = 1, partition: int = 0, partitions: int = 1, final: bool = False,
-        yield_after: int | None = None, loop_finished: bool = False, max_cursor: int = _MAX_CURSOR,
+        yield_after: int | None = None, loop_finished: bool = False, max_cursor: int | None = None,
     ) -> None:
         if yield_after is not None and yield_after < 1:
             raise ValueError(f"invalid yield_after {yield_after}: must be at least 1")
         self.tick, self.since, self.cursor, self.token = tick, since, cursor, token
         self.partition, self.partitions, self.final = partition, partitions, final
-        self.yield_after, self.loop_finished, self.max_cursor = yield_after, loop_finished, max_cursor
+        self.yield_after, self.loop_finished = yield_after, loop_finished
+        self.max_cursor = _MAX_CURSOR if max_cursor is None else max_cursor
+        self._warns_of_size = max_cursor is None
         self.writes: list[Write] = []
         self.checkpoints: list[str] = []
         """The saved cursors. Pass one to another FakeRun to resume from it."""
@@ -55,12 +71,20 @@ class FakeRun(Run):
         """The reason for each skipped key."""
         self.retry_after: float | None = None
         self._after = ""  # what restricts further requests: "a commit", "a yield" or "a finished loop"
-        self._looped = False
+        self._looped = False  # whether another loop would be the run's second
         self._steps = self._skips = 0
+        self._tokens: list[object] = []  # the page tokens that the loop has reached, in any run
+        self._resume()
 
-    def __enter__(self) -> FakeRun:
+    def _resume(self) -> None:
+        """Sets the cursor that the next call of the handler sees."""
         if self.checkpoints:
             self.cursor = self.checkpoints[-1]
+        if self.loop_finished and not self.cursor:
+            self.cursor = "null"
+
+    def __enter__(self) -> FakeRun:
+        self._resume()
         if self._after != "a commit":
             self._after, self._looped, self._steps, self.retry_after = "", False, 0, None
         overrides.append(self)
@@ -78,13 +102,23 @@ class FakeRun(Run):
             return
         if self._after and (self._after, route) != ("a finished loop", "commit"):
             raise _refused(f"{route} is not allowed after {self._after}")
-        if route == "checkpoint" and not (isinstance(body["Cursor"], str) and 0 < len(body["Cursor"].encode()) <= self.max_cursor):
-            raise _refused(f"invalid cursor {body['Cursor']!r:.200}: must be a string of 1 to {self.max_cursor} bytes")
+        if route == "checkpoint":
+            _check_cursor(body["Cursor"], self.max_cursor)
+            self._warn_of_size("a checkpoint", len(body["Cursor"].encode()))
         self._write(body["TransactItems"])
         if route == "checkpoint":
             self.checkpoints.append(body["Cursor"])
         else:
             self.committed, self._after = True, "a commit"
+
+    def _warn_of_size(self, subject: str, needed: int) -> None:
+        if self._warns_of_size and needed > _DEFAULT_MAX_CURSOR:
+            self._warns_of_size = False
+            warnings.warn(
+                f"{subject} needs a maxCursor of {needed} bytes, but the wrapper's default is {_DEFAULT_MAX_CURSOR}: "
+                "shorten it, or raise maxCursor in SOLOTICK_SPEC and pass the same max_cursor to FakeRun",
+                stacklevel=1,
+            )
 
     def _write(self, writes: list[Write]) -> None:
         for problem in _writes.problems(json.loads(encode(writes))):
@@ -94,24 +128,35 @@ class FakeRun(Run):
         self.writes += writes
 
     def _loop(self, start: dict[str, Any], functions: Functions) -> bool:
-        if self._after == "a yield":
+        if self._after == "a yield" and self._looped:
             return False
         if self._after == "a commit":
             raise _refused("a loop is not allowed after a commit")
         if self._looped:
-            raise _refused("a run can have only one loop")
+            raise _refused("a run can have only one loop: do not call it again to retry the code after it")
         if start.get("MaxSkips", 0) < 0:
             raise _refused("max_skips must not be negative")
-        self._looped = True
+        self._after, self._looped = "", True
         loop = self._pages if start["Start"] == "pages" else self._token_items if start.get("Tokens") else self._key_items
         try:
-            if not self.loop_finished:
+            if self.loop_finished:
+                logging.getLogger("solotick").warning("the loop has already finished, so this run skips it: variables that the loop fills are empty")
+            else:
                 loop(start, functions, json.loads(self.cursor or "null"))
-        except _Yield:
+        except _Yield as end:
             self._after = "a yield"
+            self._interrupt(resumable=isinstance(end, _Wait))
             return False
+        except BaseException:
+            self._interrupt(resumable=True)
+            raise
         self.loop_finished, self.committed, self._after = True, True, "a finished loop"
         return True
+
+    def _interrupt(self, *, resumable: bool) -> None:
+        """Ends an unfinished loop. If a test calls its handler again, the handler's setup must see a cursor."""
+        self._looped = not resumable
+        self._resume()
 
     def _pages(self, _start: Mapping[str, Any], functions: Functions, cursor: Any) -> None:
         while True:
@@ -128,7 +173,8 @@ class FakeRun(Run):
             listed = self._call(functions, "list", {"after": after})
             if (more := listed["More"]) and not listed["Keys"]:
                 raise _refused("list_after returned no items, but reported more: use list_page for a list that can have empty pages")
-            _check_keys(listed["Keys"], seen, (self.max_cursor - 83) // 3)  # a cursor has up to three keys
+            _check_keys(listed["Keys"], seen, (self.max_cursor - _KEY_FIELDS) // _KEYS_IN_CURSOR)
+            self._warn_of_size("an item key", _KEY_FIELDS + _KEYS_IN_CURSOR * max(map(_size, listed["Keys"]), default=0))
             for index, after in enumerate(listed["Keys"]):
                 if start.get("Partitioned") or self.owns(after):
                     self._handle(start, functions, index, after)
@@ -136,11 +182,12 @@ class FakeRun(Run):
 
     def _token_items(self, start: Mapping[str, Any], functions: Functions, cursor: Any) -> None:
         token, handled = (cursor["token"], cursor["handled"]) if cursor else (None, [])
-        tokens = [token]
+        if token not in self._tokens or token is None:  # the list starts, or a test has replaced the cursor
+            self._tokens = [token]
         while True:
             listed = self._call(functions, "list_page", {"cursor": token})
             _check_keys(listed["Keys"], set(), _MAX_CURSOR)
-            if listed["Next"] is not None and listed["Next"] in tokens:
+            if listed["Next"] is not None and listed["Next"] in self._tokens:
                 raise _refused(f"the page token {listed['Next']!r:.200} is repeated")
             own = {key: index for index, key in enumerate(listed["Keys"]) if start.get("Partitioned") or self.owns(key)}
             if _size(_compact(token)) + 11 * len(own) + max(map(_size, own), default=0) + 100 > _MAX_CURSOR:
@@ -153,7 +200,7 @@ class FakeRun(Run):
             if listed["Next"] is None:
                 return
             token, handled = listed["Next"], []
-            tokens.append(token)
+            self._tokens.append(token)
             self.checkpoints.append(_compact({"token": token, "handled": handled}))
 
     def _handle(self, start: Mapping[str, Any], functions: Functions, index: int, key: str) -> None:
@@ -177,7 +224,7 @@ class FakeRun(Run):
         encode(reply)
         if "RetryAfter" in reply:
             self.retry_after = reply["RetryAfter"]
-            raise _Yield
+            raise _Wait
         return reply
 
     def _advance(self, cursor: object, writes: Iterable[Write] = ()) -> object:
@@ -185,7 +232,11 @@ class FakeRun(Run):
         text = json.dumps(cursor, separators=(",", ":"))
         if text == self.cursor or text in self.checkpoints:
             raise _refused(f"the position {text} is repeated")
-        self.checkpoint(text, writes)
+        if self._after:  # the page function has called commit
+            raise _refused(f"checkpoint is not allowed after {self._after}")
+        _check_cursor(_compact(cursor), _MAX_CURSOR)  # maxCursor does not limit a page token
+        self._write(list(writes))
+        self.checkpoints.append(text)
         return cursor
 
 
@@ -200,6 +251,11 @@ def _compact(value: object) -> str:
 def _size(text: str) -> int:
     """Returns a string's size in a cursor."""
     return len(_compact(text).encode()) - 2
+
+
+def _check_cursor(cursor: object, limit: int) -> None:
+    if not isinstance(cursor, str) or not 0 < len(cursor.encode()) <= limit:
+        raise _refused(f"invalid cursor {cursor!r:.200}: must be a string of 1 to {limit} bytes")
 
 
 def _check_keys(keys: list[str], seen: set[str], limit: int) -> None:

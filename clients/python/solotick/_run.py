@@ -8,20 +8,26 @@ import logging
 import os
 import re
 from collections.abc import Callable, Iterable, Mapping
+from concurrent.futures import Future
+from contextlib import suppress
 from datetime import datetime
 from http.client import HTTPConnection, HTTPException
-from typing import Any, TypeVar
+from types import CoroutineType
+from typing import Any, TypeVar, Union
 from urllib.parse import urlsplit
 
 from . import _cursor, _writes
 from ._writes import Write
 
 _T = TypeVar("_T")
-_Page = Callable[[Any], tuple[Iterable[Write], Any]]
-_List = Callable[[str], tuple[Iterable[_T], bool]]
-_ListPage = Callable[[Any], tuple[Iterable[_T], Any]]
+_Result = Union[_T, "Future[_T]"]
+_Page = Callable[[Any], _Result[tuple[Iterable[Write], Any]]]
+_List = Callable[[str], _Result[tuple[Iterable[_T], bool]]]
+_ListPage = Callable[[Any], _Result[tuple[Iterable[_T], Any]]]
 _Function = Callable[[Mapping[str, Any]], dict[str, Any]]
 Functions = Mapping[str, _Function]
+
+_MAX_CAUSES = 5  # a chain can be circular
 
 overrides: list[Run] = []
 """The FakeRuns that are in use. current() returns the last."""
@@ -64,7 +70,7 @@ def current() -> Run:
 class Run:
     """One execution of a job. Its interval is (since, tick]."""
 
-    _partition_read = _warned = False
+    _partition_read = _warned = _follows_loop = False
 
     def __init__(self, info: Mapping[str, Any]) -> None:
         self.tick: datetime | None = _time(info["tick"])
@@ -72,7 +78,9 @@ class Run:
         self.since: datetime | None = _time(info["since"])
         """The start of the interval: usually the last completed tick."""
         self.cursor: str | None = info["cursor"]
-        """The checkpoint that this run resumes from, or None."""
+        """The checkpoint that this run resumes from. It is None only if the work starts from the beginning.
+
+        After a finished loop, it is the last checkpoint, or the text "null" if the loop stored none."""
         self.token: int = info["token"]
         """The fencing token, which increases with each holder of the lock."""
         self._partition: int = info.get("partition", 0)
@@ -96,7 +104,13 @@ class Run:
 
     def commit(self, writes: Iterable[Write] = ()) -> None:
         """Applies up to 99 writes and completes the tick, atomically. Call it at most once."""
-        self._send("commit", {"TransactItems": _writes.as_list(writes)})
+        follows_loop, self._follows_loop = self._follows_loop, False
+        try:
+            self._send("commit", {"TransactItems": _writes.as_list(writes)})
+        except RunError as error:
+            if follows_loop and "Commit only once" in str(error):  # that wrapper's loop has completed the tick
+                raise _too_old("commit after a loop") from None
+            raise
 
     def checkpoint(self, cursor: str, writes: Iterable[Write] = ()) -> None:
         """Applies up to 99 writes and saves the cursor, atomically."""
@@ -119,7 +133,9 @@ class Run:
         Returns True if the loop is finished. The tick completes when the handler then returns. If the
         handler fails instead, the retry skips the loop, so code after the loop must read stored data.
         Returns False if the next run must continue the loop: return from the handler immediately.
-        A run can have only one loop."""
+        A run can have only one loop.
+
+        The function must not be async. If it returns a concurrent.futures.Future, the loop waits for it."""
 
         def on_page(call: Mapping[str, Any]) -> dict[str, Any]:
             writes, following = _pair(page(_cursor.decode(call.get("cursor"))), "page", "(writes, next_cursor)")
@@ -148,7 +164,7 @@ class Run:
         Set partitioned if the list already selects this run's partition, like a Scan with Segment.
         Otherwise, items handles only the keys that the run owns.
 
-        The result is the same as for pages."""
+        The result, and the rules for async functions and futures, are the same as for pages."""
         lister: _ListPage[_T] | None = list_after or list_page
         if lister is None or (list_after and list_page) or key is None or handle is None:
             raise TypeError("items requires key, handle, and either list_after or list_page")
@@ -178,12 +194,11 @@ class Run:
 
         def on_handle(call: Mapping[str, Any]) -> dict[str, Any]:
             try:
-                result = handle(listed[call["index"]], call["idempotency_key"])
+                result = _settle(handle(listed[call["index"]], call["idempotency_key"]), "handle")
             except Skip as skip:
-                return {"Skip": str(skip).encode(errors="replace").decode()}
-            # Each of these would otherwise count as a handled item.
-            if isinstance(result, BaseException) or hasattr(result, "__await__"):
-                raise TypeError(f"handle returned {result!r}: it must raise its exceptions, and must not be async; use asyncio.run inside it")
+                return {"Skip": _valid(str(skip))}
+            if isinstance(result, BaseException):  # it would otherwise count as a handled item
+                raise TypeError(f"handle returned {result!r}: it must raise its exceptions")
             return {}
 
         # An older wrapper rejects an option that it does not know, so send only the options in use.
@@ -203,10 +218,22 @@ class Run:
         """Answers the wrapper's calls. After an exception, the loop stays unfinished, which fails the run."""
         call = self._send("loop", start)
         while call["call"] in functions:
-            call = self._send("loop", {"Step": call["step"], **functions[call["call"]](call)})
+            try:
+                answer = functions[call["call"]](call)
+            except Exception as error:
+                self._report_causes(call["step"], error)
+                raise
+            call = self._send("loop", {"Step": call["step"], **answer})
         if call["call"] not in ("committed", "yielded"):
             raise RunError("ClientTooOld", f"unknown call {call['call']!r}: remove the bundled solotick module to use the layer's")
-        return bool(call["call"] == "committed")
+        self._follows_loop = bool(call["call"] == "committed")
+        return self._follows_loop
+
+    def _report_causes(self, step: int, error: Exception) -> None:
+        """Sends the chain of `raise ... from` to the wrapper, because Lambda's runtime omits it from the error."""
+        with suppress(Exception):  # nothing may replace the error, and an older wrapper rejects the request
+            if causes := _causes(error):
+                self._send("loop", {"Step": step, "Failure": {"Message": _valid(str(error)), "Causes": causes}})
 
     def _send(self, route: str, body: dict[str, Any]) -> Any:
         return _request(route, body)
@@ -224,7 +251,33 @@ def _waiting(function: _Function) -> _Function:
     return answer
 
 
+def _causes(error: BaseException) -> list[str]:
+    """Returns the chained causes of an exception, from the outermost."""
+    causes: list[str] = []
+    while error.__cause__ is not None and len(causes) < _MAX_CAUSES:
+        error = error.__cause__
+        causes.append(_valid(f"{type(error).__name__}: {error}".removesuffix(": ")))
+    return causes
+
+
+def _valid(text: str) -> str:
+    """Replaces invalid Unicode."""
+    return text.encode(errors="replace").decode()
+
+
+def _settle(result: object, function: str) -> object:
+    """Returns a function's result after its work has ended. It raises the error of a Future."""
+    while isinstance(result, Future):
+        result = result.result()
+    if hasattr(result, "__await__"):
+        if isinstance(result, CoroutineType):
+            result.close()  # prevents a second warning that it was never awaited
+        raise TypeError(f"{function} must not be async: create one asyncio.Runner in the handler, and return runner.run(...) from {function}")
+    return result
+
+
 def _pair(result: Any, function: str, expected: str) -> tuple[Any, Any]:
+    result = _settle(result, function)
     if not isinstance(result, tuple) or len(result) != 2:
         raise TypeError(f"{function} returned {result!r:.200}: expected {expected}")
     return result[0], result[1]
@@ -261,6 +314,10 @@ def _request(route: str, body: object = None) -> Any:
     raise _explain(route, json.loads(data or "{}"), code, message)
 
 
+def _too_old(missing: str) -> RunError:
+    return RunError("WrapperTooOld", f"the wrapper does not support {missing}: upgrade the solotick layer and redeploy the function")
+
+
 def _explain(route: str, sent: Mapping[str, Any], code: str, message: str) -> RunError:
     """Restates the wrapper's error in the client's terms."""
     missing = None
@@ -271,7 +328,7 @@ def _explain(route: str, sent: Mapping[str, Any], code: str, message: str) -> Ru
     elif "RetryAfter" in sent and message.startswith("Next is missing"):
         missing = "RetryAfter in a page function"
     if missing:
-        return RunError("WrapperTooOld", f"the wrapper does not support {missing}: upgrade the solotick layer and redeploy the function")
+        return _too_old(missing)
     if "raise MaxCursor" in message:
         message += " (maxCursor in SOLOTICK_SPEC)"
     if code == "SerializationException":

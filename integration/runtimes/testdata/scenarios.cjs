@@ -80,7 +80,33 @@ function fail() {
   throw new Error("mail server is down");
 }
 
+// Calls a job with setup again after it has failed or waited, as a unit test does.
+async function callTwice(run) {
+  const errors = [env.WAIT_AT ? new RetryAfter(20) : new Error("status 503")];
+  const job = () => {
+    if (!run.cursor) say("setup");
+    return run.items({ list, key: String, handle(item) {
+      if (item === "c" && errors.length > 0) throw errors.pop();
+      say(item);
+    } });
+  };
+  say(await job().catch(() => "failed"));
+  return job();
+}
+
+function cycle(run) {
+  const following = { first: "x", x: "y", y: "z", z: "x" };
+  return run.items({ listPage: (token = "first") => [[token], following[token]], key: String, handle: (item) => say(item) });
+}
+
 const scenarios = {
+  cycle,
+  "call twice": callTwice,
+  "shows cursor": (run) => say(run.cursor ?? "-") && run.pages(page),
+  "one page": async (run) => say(run.cursor ?? "-") && await run.pages(() => [[], null]) && (crashAt("upload") || "uploaded"),
+  "long token": (run) => run.pages((c) => c ? [[add("b")], null] : [[add("a")], "x".repeat(env.SIZE)]),
+  "long checkpoint": async (run) => await run.checkpoint("x".repeat(env.SIZE)) ?? true,
+  "long key": (run) => run.items({ list: () => [["x".repeat(env.SIZE)], false], key: String, handle() {} }),
   info, owns, items, accepts,
   "pages": (run) => run.pages(page),
   "tokens": (run) => items(run, { listPage }),
@@ -101,7 +127,7 @@ const scenarios = {
   "page fails": (run) => run.pages((c) => c ? fail() : [[add("a")], 1]),
   "handle fails": (run) => run.items({ list, key: String, handle: fail }),
   "same cursor": (run) => run.pages(() => [[add("a")], 1]),
-  "long cursor": (run) => run.pages(() => [[add("a")], "x".repeat(703)]),
+  "long cursor": (run) => run.pages(() => [[add("a")], "x".repeat(4100)]),
   "zero cursor": (run) => run.pages(() => [[add("a")], 0]),
   "altered cursor": (run) => run.pages(() => [[add("a")], new Map([[1, 2]])]),
   "no result": (run) => run.pages(() => {}),

@@ -4,12 +4,15 @@ import json
 import logging
 import os
 import sys
+import warnings
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
 import solotick
 
 KEYS = list("abcdef")
 logging.basicConfig(stream=sys.stdout, format="solotick: %(message)s")
+warnings.showwarning = lambda message, *_: print("solotick:", message)
 
 
 def add(name):
@@ -115,7 +118,54 @@ async def asynchronous(*_):
     pass
 
 
+def call_twice(run):
+    """Calls a job with setup again after it has failed or waited, as a unit test does."""
+    errors = [solotick.RetryAfter(20) if os.environ.get("WAIT_AT") else OSError("status 503")]
+
+    def handle(item, _):
+        if item == "c" and errors:
+            raise errors.pop()
+        say(item)
+
+    def job():
+        if not run.cursor:
+            say("setup")
+        return run.items(list_after, str, handle)
+
+    try:
+        say(job())
+    except OSError:
+        say("failed")
+    return job()
+
+
+def cycle(run):
+    following = {None: "x", "x": "y", "y": "z", "z": "x"}
+    return run.items(list_page=lambda token: ([token or "first"], following[token]), key=str, handle=lambda item, _: say(item))
+
+
+def in_thread(function):
+    return lambda *arguments: ThreadPoolExecutor(1).submit(function, *arguments)
+
+
+def skip_b(item, _):
+    if item == "b":
+        raise solotick.Skip("invalid address")
+    say(item)
+
+
 SCENARIOS = {
+    "call twice": call_twice,
+    "cycle": cycle,
+    "shows cursor": lambda run: say(run.cursor or "-") or run.pages(page),
+    "one page": lambda run: say(run.cursor or "-") or run.pages(lambda c: ([], None)) and (crash_at("upload") or "uploaded"),
+    "long token": lambda run: run.pages(lambda c: ([add("b")], None) if c else ([add("a")], "x" * int(os.environ["SIZE"]))),
+    "long checkpoint": lambda run: run.checkpoint("x" * int(os.environ["SIZE"])) or True,
+    "long key": lambda run: run.items(lambda after: (["x" * int(os.environ["SIZE"])], False), str, lambda *_: None),
+    "failed future": lambda run: run.items(list_after, str, in_thread(fail)),
+    "futures": lambda run: run.items(in_thread(list_after), str, in_thread(skip_b)),
+    "async list": lambda run: run.items(asynchronous, str, fail),
+    "async page": lambda run: run.pages(asynchronous),
     "info": info,
     "owns": owns,
     "pages": lambda run: run.pages(page),
@@ -139,7 +189,7 @@ SCENARIOS = {
     "page fails": lambda run: run.pages(lambda c: fail() if c else ([add("a")], 1)),
     "handle fails": lambda run: run.items(list_after, str, fail),
     "same cursor": lambda run: run.pages(lambda c: ([add("a")], 1)),
-    "long cursor": lambda run: run.pages(lambda c: ([add("a")], "x" * 703)),
+    "long cursor": lambda run: run.pages(lambda c: ([add("a")], "x" * 4100)),
     "zero cursor": lambda run: run.pages(lambda c: ([add("a")], 0)),
     "altered cursor": lambda run: run.pages(lambda c: ([add("a")], {1: 2})),
     "no result": lambda run: run.pages(lambda c: None),
