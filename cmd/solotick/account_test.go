@@ -10,10 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/aws/aws-lambda-go/lambdacontext"
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
@@ -34,7 +36,8 @@ const (
 )
 
 // testAccount is a fake AWS account with one stack. It serves DynamoDB and the other services
-// that the CLI uses on one loopback address. Published events go straight into the history.
+// that the CLI uses on one loopback address, or in memory in virtual time. Published events go
+// straight into the history.
 type testAccount struct {
 	URL      string
 	DB       *dynamotest.DB
@@ -44,14 +47,16 @@ type testAccount struct {
 
 	OnEvent func(events.Detail) // optional; called after an event is stored
 
-	tb       testing.TB
-	account  *accounttest.Account
-	cloud    *cloud.Account // the same as account.Cloud
-	mu       sync.Mutex
-	handlers map[string]singleton.Work      // by function
-	returns  map[string]json.RawMessage     // return values of non-Go functions
-	killed   map[string]bool                // functions that crash during their next run
-	letters  map[string][]lambda.DeadLetter // by function
+	tb        testing.TB
+	inMemory  *aws.Config // nil in real time
+	account   *accounttest.Account
+	cloud     *cloud.Account // the same as account.Cloud
+	published atomic.Int64   // numbers the events
+	mu        sync.Mutex
+	handlers  map[string]singleton.Work      // by function
+	returns   map[string]json.RawMessage     // return values of non-Go functions
+	killed    map[string]bool                // functions that crash during their next run
+	letters   map[string][]lambda.DeadLetter // by function
 }
 
 // newAccount starts a fake account for the duration of the test. Its jobs complete immediately
@@ -83,6 +88,11 @@ func newAccount(tb testing.TB, specs ...job.Spec) *testAccount {
 	a.account.DB, a.cloud = a.DB, a.account.Cloud
 	a.cloud.Lambda, a.cloud.Stack, a.cloud.Rule = a, testStack, a.observe
 	a.cloud.Manifest = func() manifest.Manifest { return a.Manifest }
+	if isVirtualTime() {
+		a.inMemory = connectInMemory(tb, a.account)
+		a.URL = *a.inMemory.BaseEndpoint
+		return a
+	}
 	server := httptest.NewServer(a.account)
 	tb.Cleanup(server.Close)
 	a.URL = server.URL
@@ -241,8 +251,9 @@ func (a *testAccount) run(ctx context.Context, function string, input []byte) (s
 
 // Publish puts events into the history, as the bus and the observer do.
 func (a *testAccount) Publish(ctx context.Context, details ...events.Detail) error {
-	for i, d := range details {
-		id := fmt.Sprintf("%s-%d-%d", d.DetailType(), time.Now().UnixNano(), i)
+	time.Sleep(a.account.Latency)
+	for _, d := range details {
+		id := fmt.Sprintf("%s-%06d", d.DetailType(), a.published.Add(1))
 		if _, err := a.History.Put(ctx, events.Envelope{ID: id, Detail: d}); err != nil {
 			return err
 		}

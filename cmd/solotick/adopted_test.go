@@ -106,7 +106,9 @@ func (w *adoptedWorld) wantCalls(n int32) {
 	}
 }
 
-func TestAdoptedFunctionByName(t *testing.T) {
+func TestAdoptedFunctionByName(t *testing.T) { inVirtualTime(t, testAdoptedFunctionByName) }
+
+func testAdoptedFunctionByName(t *testing.T) {
 	w := newAdoptedWorld(t)
 	const due = "2025-03-02T02:00:00Z"
 	w.want(exitFailed, "why report --at "+due, "describe-rule --name nightly", "solotick check report\n")
@@ -137,7 +139,9 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	w.want(exitCannotRun, "status", "scheduler:ListSchedules")
 }
 
-func TestCommandsCoverEveryTrigger(t *testing.T) {
+func TestCommandsCoverEveryTrigger(t *testing.T) { inVirtualTime(t, testCommandsCoverEveryTrigger) }
+
+func testCommandsCoverEveryTrigger(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Schedule("purge", "rate(1 day)", "report", `{"task": "purge"}`)
 	both := []string{"report#rule/nightly", "report#schedule/team/purge"}
@@ -174,7 +178,9 @@ func TestCommandsCoverEveryTrigger(t *testing.T) {
 	w.want(exitOK, "pause report#rule/nightly --reason test", "warning: report: the input of rule/warm")
 }
 
-func TestScan(t *testing.T) {
+func TestScan(t *testing.T) { inVirtualTime(t, testScan) }
+
+func testScan(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.Deny("GetParametersByPath", "AccessDeniedException") // scan works before `solotick install`
 	w.account.Function("plain")
@@ -192,6 +198,10 @@ func TestScan(t *testing.T) {
 }
 
 func TestWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
+	inVirtualTime(t, testWhyConsidersWhenFunctionWasAdopted)
+}
+
+func testWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
 	w := newAdoptedWorld(t)
 	const warning = "may have run before"
 	rule := w.account.Rule("nightly", "cron(* * * * ? *)", "report", "")
@@ -211,6 +221,10 @@ func TestWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
 }
 
 func TestIncompleteAdoptionIsReported(t *testing.T) {
+	inVirtualTime(t, testIncompleteAdoptionIsReported)
+}
+
+func testIncompleteAdoptionIsReported(t *testing.T) {
 	w := newAdoptedWorld(t)
 	for name, wrapper := range map[string]string{"unset": "", "typo": "/opt/solotik"} {
 		w.account.Adopted(name, "AWS_LAMBDA_EXEC_WRAPPER="+wrapper)
@@ -222,7 +236,9 @@ func TestIncompleteAdoptionIsReported(t *testing.T) {
 	w.want(exitCannotRun, "pause report --reason test", "solotick scan report")
 }
 
-func TestScanListsOnlyScheduledAlias(t *testing.T) {
+func TestScanListsOnlyScheduledAlias(t *testing.T) { inVirtualTime(t, testScanListsOnlyScheduledAlias) }
+
+func testScanListsOnlyScheduledAlias(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Adopted("report:live")
 	w.account.Rule("nightly", "rate(1 day)", "report:live", "")

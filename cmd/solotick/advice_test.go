@@ -30,6 +30,10 @@ func TestCommandInAlertShowsHistoryOfRemovedJob(t *testing.T) {
 
 // A run's error about an invalid cursor names this command, without a reason.
 func TestProgressAsksForMissingReason(t *testing.T) {
+	inVirtualTime(t, testProgressAsksForMissingReason)
+}
+
+func testProgressAsksForMissingReason(t *testing.T) {
 	b := stuckBilling(t)
 	const command = "progress report --clear-cursor"
 	b.want(exitCannotRun, command, "missing --reason")
@@ -41,6 +45,10 @@ func TestProgressAsksForMissingReason(t *testing.T) {
 }
 
 func TestRunWithoutTickSuggestsNoCursorEdit(t *testing.T) {
+	inVirtualTime(t, testRunWithoutTickSuggestsNoCursorEdit)
+}
+
+func testRunWithoutTickSuggestsNoCursorEdit(t *testing.T) {
 	skip := singleton.Skip(errors.New("no mailbox"))
 	m := newMailing(t, time.Hour, 0, map[string]error{"a": skip, "b": skip})
 	m.maxSkips = 1
@@ -49,6 +57,10 @@ func TestRunWithoutTickSuggestsNoCursorEdit(t *testing.T) {
 }
 
 func TestStatusPointsToWhyAfterFailure(t *testing.T) {
+	inVirtualTime(t, testStatusPointsToWhyAfterFailure)
+}
+
+func testStatusPointsToWhyAfterFailure(t *testing.T) {
 	skip := singleton.Skip(errors.New("no mailbox"))
 	m := newMailing(t, time.Hour, 0, map[string]error{"a": skip, "b": skip})
 	m.maxSkips = 1

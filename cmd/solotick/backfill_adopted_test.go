@@ -44,6 +44,10 @@ func (l *layer) Invoke(ctx context.Context, function string, input []byte) (lamb
 }
 
 func TestForcedRunOfAdoptedFunctionDeliversUsualEvent(t *testing.T) {
+	inVirtualTime(t, testForcedRunOfAdoptedFunctionDeliversUsualEvent)
+}
+
+func testForcedRunOfAdoptedFunctionDeliversUsualEvent(t *testing.T) {
 	l := newLayer(t)
 	l.want(exitOK, "run report --tick 2025-03-02")
 	l.want(exitOK, "run report --tick 2025-03-02 --force --yes")
@@ -54,7 +58,9 @@ func TestForcedRunOfAdoptedFunctionDeliversUsualEvent(t *testing.T) {
 	}
 }
 
-func TestForcedRunWorksWithOldLayer(t *testing.T) {
+func TestForcedRunWorksWithOldLayer(t *testing.T) { inVirtualTime(t, testForcedRunWorksWithOldLayer) }
+
+func testForcedRunWorksWithOldLayer(t *testing.T) {
 	l := newLayer(t)
 	l.old = true
 	l.want(exitOK, "run report --tick 2025-03-04 --force --yes") // the tick is not completed
@@ -118,6 +124,10 @@ func TestBackfillStartsNoRerunWhileTickWaits(t *testing.T) {
 }
 
 func TestBackfillOfAdoptedFunctionAsksFirst(t *testing.T) {
+	inVirtualTime(t, testBackfillOfAdoptedFunctionAsksFirst)
+}
+
+func testBackfillOfAdoptedFunctionAsksFirst(t *testing.T) {
 	w := newAdoptedWorld(t)
 	const days, caveat = "run report --from 2025-03-01 --to 2025-03-02", "only if the handler reads the time from its event"
 	w.stdin = "n\n"

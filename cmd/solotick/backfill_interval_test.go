@@ -17,6 +17,10 @@ import (
 )
 
 func TestRerunRetriesSkippedItemOfTickThatCaughtUp(t *testing.T) {
+	inVirtualTime(t, testRerunRetriesSkippedItemOfTickThatCaughtUp)
+}
+
+func testRerunRetriesSkippedItemOfTickThatCaughtUp(t *testing.T) {
 	for _, partitions := range []int{0, 2} {
 		l := newLedger(t, 3, func(s *job.Spec) { s.Partitions = partitions })
 		rejected, sent := singleton.Skip(errors.New("no mailbox")), 0
@@ -52,6 +56,10 @@ func TestRerunRetriesSkippedItemOfTickThatCaughtUp(t *testing.T) {
 }
 
 func TestBackfillRepeatsWorkOfManualTickInRange(t *testing.T) {
+	inVirtualTime(t, testBackfillRepeatsWorkOfManualTickInRange)
+}
+
+func testBackfillRepeatsWorkOfManualTickInRange(t *testing.T) {
 	l := newLedger(t, 0)
 	l.want(exitOK, "run ledger --tick 2026-01-03T12:00:00Z")
 	l.running.Wait()
@@ -74,6 +82,10 @@ func TestBackfillRepeatsWorkOfManualTickInRange(t *testing.T) {
 }
 
 func TestBackfillRerunsOnlyThePartThatCatchUpCutsOff(t *testing.T) {
+	inVirtualTime(t, testBackfillRerunsOnlyThePartThatCatchUpCutsOff)
+}
+
+func testBackfillRerunsOnlyThePartThatCatchUpCutsOff(t *testing.T) {
 	l := newLedger(t, 3, func(s *job.Spec) { s.CatchUp = 60 * time.Hour })
 	l.at(3, 1, func() error { return l.schedule(7) })
 	l.want(exitOK, backfillLedger+" --yes")
@@ -92,6 +104,10 @@ func (r *ruleLayer) Invoke(ctx context.Context, function string, input []byte) (
 }
 
 func TestBackfillOfRuleHasContiguousIntervals(t *testing.T) {
+	inVirtualTime(t, testBackfillOfRuleHasContiguousIntervals)
+}
+
+func testBackfillOfRuleHasContiguousIntervals(t *testing.T) {
 	r := &ruleLayer{adoptedWorld: newAdoptedWorld(t)}
 	r.cloud.Lambda = r
 	for day := 1; day <= 3; day++ { // a rule fires at any second of its minute
@@ -111,11 +127,15 @@ type onOutput func(text string)
 func (f onOutput) Write(p []byte) (int, error) { f(string(p)); return len(p), nil }
 
 func TestBackfillOfNewJobWaitsForTickFromUpstream(t *testing.T) {
+	inVirtualTime(t, testBackfillOfNewJobWaitsForTickFromUpstream)
+}
+
+func testBackfillOfNewJobWaitsForTickFromUpstream(t *testing.T) {
 	l := newLedger(t, 0, func(s *job.Spec) { s.After = "report" })
 	l.muted.Store(true)
 	l.want(exitOK, "run report --tick "+january(5).Format(time.RFC3339)) // CatchUp leaves a gap, which ledger inherits
 	var stderr strings.Builder
-	code := run(t.Context(), strings.Fields(backfillLedger+" --yes"), console{Getenv: func(n string) string { return l.env[n] }, Err: &stderr, Out: onOutput(func(text string) {
+	code := run(t.Context(), strings.Fields(backfillLedger+" --yes"), console{Getenv: l.getenv, AWS: l.inMemory, Err: &stderr, Out: onOutput(func(text string) {
 		if strings.HasPrefix(text, "Waiting for the observer") {
 			l.muted.Store(false)
 			if err := l.observer.Check(t.Context(), reconcile.JobOf(l.spec), time.Time{}); err != nil {
@@ -144,6 +164,10 @@ func (a afterFailure) Invoke(ctx context.Context, function string, input []byte)
 }
 
 func TestBackfillContinuesIfObserverFinishesFailedTick(t *testing.T) {
+	inVirtualTime(t, testBackfillContinuesIfObserverFinishesFailedTick)
+}
+
+func testBackfillContinuesIfObserverFinishesFailedTick(t *testing.T) {
 	l := newLedger(t, 2)
 	l.cloud.Lambda = afterFailure{l}
 	l.muted.Store(true)

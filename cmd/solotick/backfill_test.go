@@ -164,7 +164,7 @@ func TestBackfillFinishesEveryTick(t *testing.T) {
 		"cursor only":  func(s *job.Spec) { s.FinishWithin = 0 },
 	} {
 		for _, done := range []int{0, 4, 10} {
-			t.Run(fmt.Sprint(name, ", completed up to ", done), func(t *testing.T) {
+			runInVirtualTime(t, fmt.Sprint(name, ", completed up to ", done), func(t *testing.T) {
 				l := newLedger(t, done, change)
 				l.want(exitOK, backfillLedger+" --yes", "3 of 3: 2026-01-05 04:00 CET")
 				l.wantIntervals("2-3", "3-4", "4-5")
@@ -174,6 +174,10 @@ func TestBackfillFinishesEveryTick(t *testing.T) {
 }
 
 func TestBackfillShowsProgressAndOneResultPerTick(t *testing.T) {
+	inVirtualTime(t, testBackfillShowsProgressAndOneResultPerTick)
+}
+
+func testBackfillShowsProgressAndOneResultPerTick(t *testing.T) {
 	l := newLedger(t, 10)
 	l.want(exitOK, backfillLedger+" --yes", `2 invocations; cursor "2"`)
 	if l.want(exitOK, backfillLedger+" --yes --json"); strings.Count(l.out, "\n") != 3 || strings.Count(l.out, `{"job":"ledger","tick"`) < 3 {
@@ -183,6 +187,10 @@ func TestBackfillShowsProgressAndOneResultPerTick(t *testing.T) {
 }
 
 func TestRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
+	inVirtualTime(t, testRangeOfNewJobStartsAtPreviousTick)
+}
+
+func testRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
 	l := newLedger(t, 0)
 	l.want(exitOK, "pause ledger --reason test")
 	l.want(exitFailed, "run ledger --from 2026-01-02 --to 2026-01-02", "paused")
@@ -192,6 +200,10 @@ func TestRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
 }
 
 func TestBackfillLetsScheduledTickRunFirst(t *testing.T) {
+	inVirtualTime(t, testBackfillLetsScheduledTickRunFirst)
+}
+
+func testBackfillLetsScheduledTickRunFirst(t *testing.T) {
 	for _, partitions := range []int{0, 2} {
 		l := newLedger(t, 10, func(s *job.Spec) { s.Partitions = partitions })
 		l.at(4, 1, func() error { return l.schedule(11) })
@@ -204,6 +216,10 @@ func TestBackfillLetsScheduledTickRunFirst(t *testing.T) {
 }
 
 func TestBackfillDoesNotRepeatTicksThatTheScheduleCovers(t *testing.T) {
+	inVirtualTime(t, testBackfillDoesNotRepeatTicksThatTheScheduleCovers)
+}
+
+func testBackfillDoesNotRepeatTicksThatTheScheduleCovers(t *testing.T) {
 	l := newLedger(t, 3)
 	l.at(3, 1, func() error { return l.schedule(11) })
 	l.want(exitOK, backfillLedger+" --yes", "covered")
@@ -211,6 +227,10 @@ func TestBackfillDoesNotRepeatTicksThatTheScheduleCovers(t *testing.T) {
 }
 
 func TestBackfillRerunsTicksThatCatchUpCutsOff(t *testing.T) {
+	inVirtualTime(t, testBackfillRerunsTicksThatCatchUpCutsOff)
+}
+
+func testBackfillRerunsTicksThatCatchUpCutsOff(t *testing.T) {
 	l := newLedger(t, 3, func(s *job.Spec) { s.CatchUp = 48 * time.Hour })
 	l.at(3, 1, func() error { return l.schedule(7) })
 	l.want(exitOK, backfillLedger+" --yes")
@@ -221,6 +241,10 @@ func TestBackfillRerunsTicksThatCatchUpCutsOff(t *testing.T) {
 }
 
 func TestBackfillContinuesAfterFailureWithProgress(t *testing.T) {
+	inVirtualTime(t, testBackfillContinuesAfterFailureWithProgress)
+}
+
+func testBackfillContinuesAfterFailureWithProgress(t *testing.T) {
 	l := newLedger(t, 10)
 	l.SetHandler("ledger", func(ctx context.Context, run *singleton.Run) error {
 		if err := l.work(ctx, run); err != nil {
@@ -233,6 +257,10 @@ func TestBackfillContinuesAfterFailureWithProgress(t *testing.T) {
 }
 
 func TestPrintedCommandResumesBackfill(t *testing.T) {
+	inVirtualTime(t, testPrintedCommandResumesBackfill)
+}
+
+func testPrintedCommandResumesBackfill(t *testing.T) {
 	for _, old := range []bool{false, true} {
 		l := failedBackfill(t, old)
 		if warned := strings.Contains(l.err, "older solotick"); warned != old {
@@ -245,13 +273,17 @@ func TestPrintedCommandResumesBackfill(t *testing.T) {
 
 // The schedule covers the last two ticks between the commands, so the second must not force them.
 func TestInterruptedBackfillResumesWithoutRepeats(t *testing.T) {
+	inVirtualTime(t, testInterruptedBackfillResumesWithoutRepeats)
+}
+
+func testInterruptedBackfillResumesWithoutRepeats(t *testing.T) {
 	for _, page := range []int{1, ledgerPages - 1} {
 		l := newLedger(t, 3)
 		ctx, interrupt := context.WithCancel(t.Context())
 		exited := make(chan struct{})
 		l.at(3, page, func() error { interrupt(); <-exited; return l.schedule(11) })
 		var stderr strings.Builder
-		code := run(ctx, strings.Fields(backfillLedger+" --yes"), console{Getenv: func(n string) string { return l.env[n] }, Out: &strings.Builder{}, Err: &stderr})
+		code := run(ctx, strings.Fields(backfillLedger+" --yes"), console{Getenv: l.getenv, AWS: l.inMemory, Out: &strings.Builder{}, Err: &stderr})
 		close(exited)
 		if l.err = stderr.String(); code != exitInterrupt {
 			t.Fatalf("exit code %d: %s", code, l.err)
@@ -262,6 +294,10 @@ func TestInterruptedBackfillResumesWithoutRepeats(t *testing.T) {
 }
 
 func TestUnfinishedRerunIsResumedOrRestarted(t *testing.T) {
+	inVirtualTime(t, testUnfinishedRerunIsResumedOrRestarted)
+}
+
+func testUnfinishedRerunIsResumedOrRestarted(t *testing.T) {
 	for _, c := range []struct {
 		flags, answer string
 		restarts      bool
@@ -284,6 +320,10 @@ func TestUnfinishedRerunIsResumedOrRestarted(t *testing.T) {
 }
 
 func TestRerunOfOtherTicksDiscardsUnfinishedRerun(t *testing.T) {
+	inVirtualTime(t, testRerunOfOtherTicksDiscardsUnfinishedRerun)
+}
+
+func testRerunOfOtherTicksDiscardsUnfinishedRerun(t *testing.T) {
 	l := failedBackfill(t, false)
 	resume := l.printedCommand()
 	l.stdin = "y\nn\n"
@@ -296,6 +336,10 @@ func TestRerunOfOtherTicksDiscardsUnfinishedRerun(t *testing.T) {
 }
 
 func TestBackfillStopsIfAnotherRerunReplacesIt(t *testing.T) {
+	inVirtualTime(t, testBackfillStopsIfAnotherRerunReplacesIt)
+}
+
+func testBackfillStopsIfAnotherRerunReplacesIt(t *testing.T) {
 	l := newLedger(t, 10)
 	l.cloud.Lambda = &afterFirst{ledger: l, do: func(ctx context.Context) {
 		if _, err := l.Invoke(ctx, "f-ledger", []byte(`{"tick":"2026-01-08T03:00:00Z","force":true,"solotick_rerun":"other"}`)); err != nil {
@@ -321,6 +365,10 @@ func (a *afterFirst) Invoke(ctx context.Context, function string, input []byte) 
 }
 
 func TestRunRejectsInvalidResumeFlags(t *testing.T) {
+	inVirtualTime(t, testRunRejectsInvalidResumeFlags)
+}
+
+func testRunRejectsInvalidResumeFlags(t *testing.T) {
 	l := newLedger(t, 10)
 	for flags, value := range map[string]string{
 		"--resume a.0": "--force", "--restart": "--force", "--force --resume a.0 --restart": "--restart", "--force --resume=": "--resume",
@@ -332,6 +380,10 @@ func TestRunRejectsInvalidResumeFlags(t *testing.T) {
 }
 
 func TestRunWaitsIfFirstInvocationCrashes(t *testing.T) {
+	inVirtualTime(t, testRunWaitsIfFirstInvocationCrashes)
+}
+
+func testRunWaitsIfFirstInvocationCrashes(t *testing.T) {
 	l := newLedger(t, 2, func(s *job.Spec) { s.Lease = time.Second })
 	l.cloud.Lambda = crashing{l}
 	l.want(exitOK, "run ledger --tick 2026-01-03", "signal: killed", "was completed.")
@@ -351,7 +403,9 @@ func (c crashing) Invoke(ctx context.Context, function string, input []byte) (la
 	return out, errors.Join(err, c.observer.Check(ctx, reconcile.JobOf(c.spec), time.Time{}))
 }
 
-func TestSkipOfFirstTickHasNoStart(t *testing.T) {
+func TestSkipOfFirstTickHasNoStart(t *testing.T) { inVirtualTime(t, testSkipOfFirstTickHasNoStart) }
+
+func testSkipOfFirstTickHasNoStart(t *testing.T) {
 	l := newLedger(t, 0)
 	l.before = func(int, int) error { return errors.New("invalid row") }
 	l.want(exitFailed, "run ledger --tick 2026-01-03")

@@ -9,7 +9,9 @@ import (
 )
 
 // The fake account supports the same operations as `solotick up`. Other checks are not tried.
-func TestCheck(t *testing.T) {
+func TestCheck(t *testing.T) { inVirtualTime(t, testCheck) }
+
+func testCheck(t *testing.T) {
 	w := newWorld(t, nightly)
 	w.Manifest.Jobs[2].Schedule, w.Manifest.Jobs[2].Spec.Schedule = "", "" // as with --off
 	w.want(exitOK, "run report --tick now")

@@ -34,7 +34,9 @@ func newLateWorld(t *testing.T, names ...string) (_ *world, tick time.Time) {
 	return w, tick
 }
 
-func TestRunDueAsksAndRunsOnce(t *testing.T) {
+func TestRunDueAsksAndRunsOnce(t *testing.T) { inVirtualTime(t, testRunDueAsksAndRunsOnce) }
+
+func testRunDueAsksAndRunsOnce(t *testing.T) {
 	w, tick := newLateWorld(t, "audit", "export", "mail")
 	w.SetHandler("mail", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
 	w.want(exitOK, "pause audit --reason repair")
@@ -56,6 +58,10 @@ func TestRunDueAsksAndRunsOnce(t *testing.T) {
 }
 
 func TestRunDueReportsRejectedInvocationAndInterrupt(t *testing.T) {
+	inVirtualTime(t, testRunDueReportsRejectedInvocationAndInterrupt)
+}
+
+func testRunDueReportsRejectedInvocationAndInterrupt(t *testing.T) {
 	w, _ := newLateWorld(t, "export")
 	w.Deny("Invoke", "AccessDeniedException")
 	w.want(exitFailed, "run --due --yes --json", `"outcome":"error"`, "lambda:InvokeFunction")
@@ -68,13 +74,17 @@ func TestRunDueReportsRejectedInvocationAndInterrupt(t *testing.T) {
 		return nil
 	})
 	var out strings.Builder
-	code := run(ctx, []string{"run", "--due", "--yes"}, console{Getenv: func(name string) string { return w.env[name] }, Out: &out, Err: &out})
+	code := run(ctx, []string{"run", "--due", "--yes"}, console{Getenv: w.getenv, AWS: w.inMemory, Out: &out, Err: &out})
 	if code != exitInterrupt || !strings.Contains(out.String(), "1 job may still be running") {
 		t.Errorf("exit code %d: %s", code, &out)
 	}
 }
 
 func TestRunDueRejectsOtherSelections(t *testing.T) {
+	inVirtualTime(t, testRunDueRejectsOtherSelections)
+}
+
+func testRunDueRejectsOtherSelections(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitCannotRun, "run --due --force", "--due", "--force")
 	w.want(exitCannotRun, "run --due report --tick now", "--due", "--tick")
@@ -82,6 +92,10 @@ func TestRunDueRejectsOtherSelections(t *testing.T) {
 }
 
 func TestStatusPutsWorstJobFirstOnlyInTerminal(t *testing.T) {
+	inVirtualTime(t, testStatusPutsWorstJobFirstOnlyInTerminal)
+}
+
+func testStatusPutsWorstJobFirstOnlyInTerminal(t *testing.T) {
 	w, tick := newLateWorld(t, "audit", "export", "mail")
 	if _, err := w.Deliver(t.Context(), "audit", tick); err != nil {
 		t.Fatal(err)
@@ -97,7 +111,7 @@ func TestStatusPutsWorstJobFirstOnlyInTerminal(t *testing.T) {
 	w.want(exitFailed, "status --check mial --table "+testTable, "1 unknown")
 
 	var out strings.Builder
-	code := run(t.Context(), []string{"status"}, console{Getenv: func(name string) string { return w.env[name] }, Out: &out, Err: &out, Width: 100})
+	code := run(t.Context(), []string{"status"}, console{Getenv: w.getenv, AWS: w.inMemory, Out: &out, Err: &out, Width: 100})
 	var got []string
 	for line := range strings.Lines(out.String()) {
 		got = append(got, strings.Join(strings.Fields(line)[:2], " "))
@@ -109,10 +123,16 @@ func TestStatusPutsWorstJobFirstOnlyInTerminal(t *testing.T) {
 }
 
 func TestWhySuggestsRunDueForTickWithoutRecord(t *testing.T) {
+	inVirtualTime(t, testWhySuggestsRunDueForTickWithoutRecord)
+}
+
+func testWhySuggestsRunDueForTickWithoutRecord(t *testing.T) {
 	newAdoptedWorld(t).want(exitFailed, "why report --at 2025-03-02T02:00:00Z", "outage of the lock table", "  solotick run --due\n")
 }
 
-func TestPauseWarnsOfLambdaErrors(t *testing.T) {
+func TestPauseWarnsOfLambdaErrors(t *testing.T) { inVirtualTime(t, testPauseWarnsOfLambdaErrors) }
+
+func testPauseWarnsOfLambdaErrors(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.want(exitCannotRun, "pause --all --reason repair", "Lambda errors")
 	for spec, warns := range map[string]bool{`{}`: true, `{"policy":"skip_at_once"}`: false, `{"finishWithin":"1h"}`: false} {

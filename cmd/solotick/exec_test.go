@@ -52,7 +52,7 @@ func TestExecRunsCommandUnderLock(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	out := &watchedWriter{word: "ready", found: cancel}
 	var stderr bytes.Buffer
-	code := run(ctx, []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "trap 'echo bye; exit 3' TERM; echo ready; sleep 30 & wait"}, console{Getenv: func(n string) string { return w.env[n] }, Out: out, Err: &stderr})
+	code := run(ctx, []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "trap 'echo bye; exit 3' TERM; echo ready; sleep 30 & wait"}, console{Getenv: w.getenv, AWS: w.inMemory, Out: out, Err: &stderr})
 	if code != 3 || !strings.Contains(out.String(), "bye") || !strings.Contains(stderr.String(), "ended as stopped: interrupted") {
 		t.Errorf("an interrupted command: %d, %s%s", code, out, &stderr)
 	}
@@ -120,7 +120,7 @@ func TestExecKillsBackgroundProcesses(t *testing.T) {
 	}
 	defer file.Close()
 	began := time.Now()
-	code := run(t.Context(), []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "sleep 120 & echo $!"}, console{Getenv: func(n string) string { return w.env[n] }, Out: file, Err: file})
+	code := run(t.Context(), []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "sleep 120 & echo $!"}, console{Getenv: w.getenv, AWS: w.inMemory, Out: file, Err: file})
 	text, err := os.ReadFile(file.Name())
 	if code != exitOK || err != nil || len(text) == 0 || time.Since(began) > time.Minute {
 		t.Fatalf("%d after %s, %v: %s", code, time.Since(began), err, text)
@@ -271,7 +271,7 @@ func TestExecKillsCommandIfLeaseIsLostDuringGrace(t *testing.T) {
 	stderr := &watchedWriter{word: "stopping", found: func() { w.Deny("UpdateItem", "InternalServerError") }}
 	const script = "trap 'echo stopping >&2; sleep 20; exit 3' TERM; echo ready; while :; do sleep 0.1; done"
 	args := []string{"--table", "locks", "exec", "backup", "--lease", "1s", "--grace", "5m", "--", "sh", "-c", script}
-	code := run(ctx, args, console{Getenv: func(n string) string { return w.env[n] }, Out: stdout, Err: stderr})
+	code := run(ctx, args, console{Getenv: w.getenv, AWS: w.inMemory, Out: stdout, Err: stderr})
 	if code != 128+int(syscall.SIGKILL) || !strings.Contains(stderr.String(), "stopping") {
 		t.Errorf("exit code %d, want SIGKILL after SIGTERM: %s", code, stderr)
 	}

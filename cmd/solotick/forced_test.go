@@ -14,7 +14,9 @@ import (
 
 // A forced run normally processes the time since the previous tick. If an unprocessed interval (a
 // gap) ends at the forced tick, the run processes that whole interval instead.
-func TestForcedRunInterval(t *testing.T) {
+func TestForcedRunInterval(t *testing.T) { inVirtualTime(t, testForcedRunInterval) }
+
+func testForcedRunInterval(t *testing.T) {
 	w := newWorld(t)
 	var since time.Time
 	w.SetHandler("report", func(_ context.Context, run *singleton.Run) error { since = run.Since; return nil })

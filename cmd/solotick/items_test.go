@@ -63,7 +63,9 @@ func (m *mailing) partitionFlag() string {
 	return flag
 }
 
-func TestCommandsListSkippedItems(t *testing.T) {
+func TestCommandsListSkippedItems(t *testing.T) { inVirtualTime(t, testCommandsListSkippedItems) }
+
+func testCommandsListSkippedItems(t *testing.T) {
 	for _, partitions := range []int{0, 2} {
 		m := newMailing(t, time.Hour, partitions, map[string]error{hostileKey: singleton.Skip(errors.New("no\x07mailbox"))})
 		for _, args := range []string{"run export --tick " + m.at(0), "status export", "why export --at " + m.at(0), "history export"} {
@@ -99,7 +101,7 @@ func TestWhyPrintsCommandThatRetriesConsecutiveSkips(t *testing.T) {
 		partitions int
 		rerun      bool
 	}{"tick": {}, "partitions": {partitions: 2}, "rerun": {rerun: true}} {
-		t.Run(name, func(t *testing.T) {
+		runInVirtualTime(t, name, func(t *testing.T) {
 			m := newMailing(t, time.Hour, c.partitions, map[string]error{})
 			m.maxSkips = 1
 			run, code := "run export --yes --tick "+m.at(0), exitFailed
@@ -129,6 +131,10 @@ func TestWhyPrintsCommandThatRetriesConsecutiveSkips(t *testing.T) {
 }
 
 func TestWhyPrintsRerunForSkippedItemsOfAnotherTick(t *testing.T) {
+	inVirtualTime(t, testWhyPrintsRerunForSkippedItemsOfAnotherTick)
+}
+
+func testWhyPrintsRerunForSkippedItemsOfAnotherTick(t *testing.T) {
 	m := newMailing(t, time.Hour, 0, map[string]error{"b": singleton.Skip(errors.New("no mailbox"))})
 	m.want(exitOK, "run export --tick "+m.at(0))
 	clear(m.results)
@@ -140,6 +146,10 @@ func TestWhyPrintsRerunForSkippedItemsOfAnotherTick(t *testing.T) {
 }
 
 func TestHistoryCountsSkippedItemsOnce(t *testing.T) {
+	inVirtualTime(t, testHistoryCountsSkippedItemsOnce)
+}
+
+func testHistoryCountsSkippedItemsOnce(t *testing.T) {
 	skip := singleton.Skip(errors.New("no mailbox"))
 	m := newMailing(t, 0, 0, map[string]error{"a": skip, "b": errors.New("server error"), "d": skip})
 	m.want(exitFailed, "run export --tick "+m.at(0))
@@ -150,7 +160,9 @@ func TestHistoryCountsSkippedItemsOnce(t *testing.T) {
 	m.want(exitOK, "history export --json", `"items_skipped": 1`)
 }
 
-func TestProgressSkipsFailingItem(t *testing.T) {
+func TestProgressSkipsFailingItem(t *testing.T) { inVirtualTime(t, testProgressSkipsFailingItem) }
+
+func testProgressSkipsFailingItem(t *testing.T) {
 	for _, partitions := range []int{0, 2} {
 		m := newMailing(t, time.Hour, partitions, map[string]error{"b": errors.New("bad template")})
 		m.want(exitCannotRun, "progress export --skip-item --reason x --yes", "no item")
@@ -169,6 +181,10 @@ func TestProgressSkipsFailingItem(t *testing.T) {
 }
 
 func TestProgressSkipsItemOfCrashedRun(t *testing.T) {
+	inVirtualTime(t, testProgressSkipsItemOfCrashedRun)
+}
+
+func testProgressSkipsItemOfCrashedRun(t *testing.T) {
 	m := newMailing(t, time.Hour, 0, map[string]error{"b": errors.New("out of memory")})
 	m.want(exitFailed, "run export --tick "+m.at(0))
 	m.simulateHolder("export", "host", time.Hour, 0)
@@ -182,10 +198,16 @@ func TestProgressSkipsItemOfCrashedRun(t *testing.T) {
 }
 
 func TestProgressSkipItemRejectsOtherCursors(t *testing.T) {
+	inVirtualTime(t, testProgressSkipItemRejectsOtherCursors)
+}
+
+func testProgressSkipItemRejectsOtherCursors(t *testing.T) {
 	stuckBilling(t).want(exitCannotRun, "progress report --skip-item --reason x --yes", `"row-a"`, "--set-cursor")
 }
 
-func TestWaitIsNotAFailure(t *testing.T) {
+func TestWaitIsNotAFailure(t *testing.T) { inVirtualTime(t, testWaitIsNotAFailure) }
+
+func testWaitIsNotAFailure(t *testing.T) {
 	for _, partitions := range []int{0, 2} {
 		m := newMailing(t, 3*time.Hour, partitions, map[string]error{"b": errors.New("server error")})
 		m.want(exitFailed, "run export --tick "+m.at(0))
@@ -215,6 +237,10 @@ func TestWaitIsNotAFailure(t *testing.T) {
 }
 
 func TestResendChangesKeysAndKeepsThemWhenResumed(t *testing.T) {
+	inVirtualTime(t, testResendChangesKeysAndKeepsThemWhenResumed)
+}
+
+func testResendChangesKeysAndKeepsThemWhenResumed(t *testing.T) {
 	m := newMailing(t, 0, 0, map[string]error{})
 	run := "run export --yes --tick " + m.at(0)
 	m.want(exitCannotRun, run+" --resend", "--force")
@@ -249,6 +275,10 @@ func TestResendChangesKeysAndKeepsThemWhenResumed(t *testing.T) {
 }
 
 func TestRerunFailsIfWaitExceedsItsTime(t *testing.T) {
+	inVirtualTime(t, testRerunFailsIfWaitExceedsItsTime)
+}
+
+func testRerunFailsIfWaitExceedsItsTime(t *testing.T) {
 	m := newMailing(t, 3*time.Hour, 0, map[string]error{})
 	m.want(exitOK, "run export --tick "+m.at(0))
 	m.results["b"] = singleton.RetryAfter(time.Hour)
@@ -266,6 +296,10 @@ func TestWhyPrintsCommandForLog(t *testing.T) {
 }
 
 func TestResendRunsNothingOnOldFunction(t *testing.T) {
+	inVirtualTime(t, testResendRunsNothingOnOldFunction)
+}
+
+func testResendRunsNothingOnOldFunction(t *testing.T) {
 	l := newLedger(t, 10)
 	l.old = true
 	if l.want(exitCannotRun, backfillLedger+" --yes --resend", "too old for --resend"); len(l.writes) > 0 {
@@ -274,6 +308,10 @@ func TestResendRunsNothingOnOldFunction(t *testing.T) {
 }
 
 func TestProgressSelectsRerunWhileTickIsUnfinished(t *testing.T) {
+	inVirtualTime(t, testProgressSelectsRerunWhileTickIsUnfinished)
+}
+
+func testProgressSelectsRerunWhileTickIsUnfinished(t *testing.T) {
 	for _, partitions := range []int{0, 2} {
 		m := newMailing(t, 3*time.Hour, partitions, map[string]error{})
 		m.want(exitOK, "run export --tick "+m.at(0))

@@ -12,6 +12,10 @@ import (
 // A synchronous invocation leaves no dead letter. The caller records the crash, so later
 // commands report it even though the last heartbeat is recent.
 func TestKilledManualRunIsReportedDead(t *testing.T) {
+	inVirtualTime(t, testKilledManualRunIsReportedDead)
+}
+
+func testKilledManualRunIsReportedDead(t *testing.T) {
 	long := job.Spec{Name: "long", Schedule: "cron(* * * * ? *)", Lease: time.Minute, Timeout: 10 * time.Minute}
 	for _, tick := range []string{"", " --tick " + minute().Format(time.RFC3339)} {
 		w := newWorld(t, long)
@@ -27,13 +31,17 @@ func TestKilledManualRunIsReportedDead(t *testing.T) {
 	}
 }
 
-func TestInvokeDiagnosesKilledRun(t *testing.T) {
+func TestInvokeDiagnosesKilledRun(t *testing.T) { inVirtualTime(t, testInvokeDiagnosesKilledRun) }
+
+func testInvokeDiagnosesKilledRun(t *testing.T) {
 	w := newWorld(t)
 	w.Kill("report")
 	w.want(exitFailed, "--stack "+testStack+" invoke report {}", "signal: killed", "has died", "takes over")
 }
 
-func TestRunJSONDiagnosesKilledRun(t *testing.T) {
+func TestRunJSONDiagnosesKilledRun(t *testing.T) { inVirtualTime(t, testRunJSONDiagnosesKilledRun) }
+
+func testRunJSONDiagnosesKilledRun(t *testing.T) {
 	w := newWorld(t)
 	w.Kill("report")
 	w.want(exitFailed, "run report --json")

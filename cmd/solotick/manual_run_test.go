@@ -18,7 +18,9 @@ import (
 
 // After an operator reruns an old tick, the history lists the operator's request first. The entry
 // for the run also shows the operator's name.
-func TestHistoryShowsWhoReranOldTick(t *testing.T) {
+func TestHistoryShowsWhoReranOldTick(t *testing.T) { inVirtualTime(t, testHistoryShowsWhoReranOldTick) }
+
+func testHistoryShowsWhoReranOldTick(t *testing.T) {
 	w := newWorld(t)
 	old := minute().Add(-100 * time.Minute)
 	if _, err := w.Deliver(t.Context(), "report", old); err != nil {
@@ -71,7 +73,9 @@ func (w *world) control() (last events.ControlChanged) {
 	return last
 }
 
-func TestEveryManualRunIsRecorded(t *testing.T) {
+func TestEveryManualRunIsRecorded(t *testing.T) { inVirtualTime(t, testEveryManualRunIsRecorded) }
+
+func testEveryManualRunIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-time.Minute)
 	for _, test := range []struct {
@@ -115,7 +119,9 @@ func TestEveryManualRunIsRecorded(t *testing.T) {
 }
 
 // The operator's name must be recorded even if the CLI exits before the run ends.
-func TestManualRunIsRecordedAtStart(t *testing.T) {
+func TestManualRunIsRecordedAtStart(t *testing.T) { inVirtualTime(t, testManualRunIsRecordedAtStart) }
+
+func testManualRunIsRecordedAtStart(t *testing.T) {
 	w := newWorld(t)
 	old := minute().Add(-time.Hour)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -126,7 +132,7 @@ func TestManualRunIsRecordedAtStart(t *testing.T) {
 		<-seen
 		return nil
 	})
-	code := run(ctx, []string{"run", "report", "--by", "ana", "--tick", old.Format(time.RFC3339)}, console{Getenv: func(n string) string { return w.env[n] }, Out: &strings.Builder{}, Err: &strings.Builder{}})
+	code := run(ctx, []string{"run", "report", "--by", "ana", "--tick", old.Format(time.RFC3339)}, console{Getenv: w.getenv, AWS: w.inMemory, Out: &strings.Builder{}, Err: &strings.Builder{}})
 	if code != exitInterrupt {
 		close(seen)
 		t.Fatalf("exit code %d", code) // the handler may never have started
@@ -138,6 +144,10 @@ func TestManualRunIsRecordedAtStart(t *testing.T) {
 }
 
 func TestHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
+	inVirtualTime(t, testHistoryFindsOutcomeOfDetachedRun)
+}
+
+func testHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
 	w := newWorld(t)
 	for _, tick := range []time.Time{{}, minute().Add(-time.Hour)} {
 		request := events.ControlChanged{Header: events.Header{Job: "report", Tick: tick, At: time.Now()}, Control: events.ControlRun, ControlID: tick.String(), By: "ana"}
@@ -161,6 +171,10 @@ func TestHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
 }
 
 func TestRunWarnsOnceIfPublishIsDenied(t *testing.T) {
+	inVirtualTime(t, testRunWarnsOnceIfPublishIsDenied)
+}
+
+func testRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 	w := newWorld(t)
 	w.Deny("PutEvents", "AccessDeniedException")
 	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed", "warning:", "history", "events:PutEvents")

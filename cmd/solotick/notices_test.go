@@ -107,6 +107,10 @@ func (l *looping) leaveWork(minutes int) {
 }
 
 func TestWhyPrintsCommandThatDoesOnlyWorkLeft(t *testing.T) {
+	inVirtualTime(t, testWhyPrintsCommandThatDoesOnlyWorkLeft)
+}
+
+func testWhyPrintsCommandThatDoesOnlyWorkLeft(t *testing.T) {
 	l := newLooping(t)
 	l.leaveWork(2)
 	l.wantWhy(exitFailed, "report --at "+l.at(1), "gap", "work left") // the interval includes that tick
@@ -125,14 +129,18 @@ func TestWhyPrintsCommandThatDoesOnlyWorkLeft(t *testing.T) {
 	}
 }
 
-func TestRestartIgnoresKeptPosition(t *testing.T) {
+func TestRestartIgnoresKeptPosition(t *testing.T) { inVirtualTime(t, testRestartIgnoresKeptPosition) }
+
+func testRestartIgnoresKeptPosition(t *testing.T) {
 	l := newLooping(t)
 	l.leaveWork(1)
 	l.want(exitOK, "run report --force --yes --restart --tick "+l.at(1))
 	l.wantPages(0, 1, 2, 3)
 }
 
-func TestBackfillWarnsOfKeptPosition(t *testing.T) {
+func TestBackfillWarnsOfKeptPosition(t *testing.T) { inVirtualTime(t, testBackfillWarnsOfKeptPosition) }
+
+func testBackfillWarnsOfKeptPosition(t *testing.T) {
 	l := newLooping(t)
 	l.leaveWork(1)
 	if l.want(exitOK, "run report --force --yes --from "+l.at(0)+" --to "+l.at(1)); !strings.Contains(l.err, "--restart") {
@@ -142,6 +150,10 @@ func TestBackfillWarnsOfKeptPosition(t *testing.T) {
 }
 
 func TestWhyPrintsRangeForMergedTicksWithWorkLeft(t *testing.T) {
+	inVirtualTime(t, testWhyPrintsRangeForMergedTicksWithWorkLeft)
+}
+
+func testWhyPrintsRangeForMergedTicksWithWorkLeft(t *testing.T) {
 	l := newLooping(t)
 	for tick := range 5 {
 		l.leaveWork(tick + 1)
@@ -152,7 +164,9 @@ func TestWhyPrintsRangeForMergedTicksWithWorkLeft(t *testing.T) {
 	l.wantWhy(exitOK, "report --at "+l.at(1), "completed")
 }
 
-func TestWhyReportsIgnoredError(t *testing.T) {
+func TestWhyReportsIgnoredError(t *testing.T) { inVirtualTime(t, testWhyReportsIgnoredError) }
+
+func testWhyReportsIgnoredError(t *testing.T) {
 	l := newLooping(t)
 	l.badPage = 2
 	l.SetHandler("report", func(ctx context.Context, run *singleton.Run) error {
@@ -167,7 +181,9 @@ func TestWhyReportsIgnoredError(t *testing.T) {
 	l.wantWhy(exitOK, "report --at "+l.at(1), "completed", "Nothing to do")
 }
 
-func TestWhyExplainsFinishedLoop(t *testing.T) {
+func TestWhyExplainsFinishedLoop(t *testing.T) { inVirtualTime(t, testWhyExplainsFinishedLoop) }
+
+func testWhyExplainsFinishedLoop(t *testing.T) {
 	l := newLooping(t)
 	l.SetHandler("report", func(ctx context.Context, run *singleton.Run) error {
 		return errors.Join(l.loop(ctx, run), errors.New("upload failed"))
@@ -180,6 +196,10 @@ func TestWhyExplainsFinishedLoop(t *testing.T) {
 }
 
 func TestWhyPrintsCommandsForRefusedSecondLoop(t *testing.T) {
+	inVirtualTime(t, testWhyPrintsCommandsForRefusedSecondLoop)
+}
+
+func testWhyPrintsCommandsForRefusedSecondLoop(t *testing.T) {
 	for flag, want := range map[string][]int{"--clear-cursor": {0, 1, 2, 3}, "--set-cursor": nil} {
 		l := newLooping(t)
 		l.SetHandler("report", func(ctx context.Context, run *singleton.Run) error {
@@ -212,7 +232,7 @@ func TestWhyPrintsCommandsThatMoveProgressOfRenamedJob(t *testing.T) {
 		"old job has partitions":      {lock: old, partitions: 2, done: day(2)},
 		"new job has already started": {lock: renamed, done: day(1)},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runInVirtualTime(t, name, func(t *testing.T) {
 			w := newAdoptedWorld(t)
 			w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"1h"}`)
 			spec := job.Spec{Name: old, FinishWithin: time.Hour}
@@ -241,6 +261,10 @@ func TestWhyPrintsCommandsThatMoveProgressOfRenamedJob(t *testing.T) {
 }
 
 func TestWhyLeadsWithBrokenDeployment(t *testing.T) {
+	inVirtualTime(t, testWhyLeadsWithBrokenDeployment)
+}
+
+func testWhyLeadsWithBrokenDeployment(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"1h"}`) // without the tag
 	spec := job.Spec{Name: accounttest.FunctionARN + "report#rule/nightly", FinishWithin: time.Hour}
@@ -259,6 +283,10 @@ func TestWhyLeadsWithBrokenDeployment(t *testing.T) {
 }
 
 func TestRunReportsWorkLeftByPartition(t *testing.T) {
+	inVirtualTime(t, testRunReportsWorkLeftByPartition)
+}
+
+func testRunReportsWorkLeftByPartition(t *testing.T) {
 	e := newExport(t, time.Hour, 2)
 	e.SetHandler("export", func(ctx context.Context, run *singleton.Run) error {
 		if run.Cursor != "" {
@@ -276,6 +304,10 @@ func TestRunReportsWorkLeftByPartition(t *testing.T) {
 }
 
 func TestWhyPrintsCommandForRefusedLoopOfPartition(t *testing.T) {
+	inVirtualTime(t, testWhyPrintsCommandForRefusedLoopOfPartition)
+}
+
+func testWhyPrintsCommandForRefusedLoopOfPartition(t *testing.T) {
 	e := newExport(t, time.Hour, 2)
 	loop := func(ctx context.Context, run *singleton.Run) error {
 		return singleton.Pages(ctx, run, func(context.Context, int) ([]types.TransactWriteItem, int, error) { return nil, 0, nil })

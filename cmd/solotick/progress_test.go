@@ -55,7 +55,9 @@ func (b *billing) wantCharged(rows ...string) {
 	}
 }
 
-func TestStatusAndWhyShowTheCursor(t *testing.T) {
+func TestStatusAndWhyShowTheCursor(t *testing.T) { inVirtualTime(t, testStatusAndWhyShowTheCursor) }
+
+func testStatusAndWhyShowTheCursor(t *testing.T) {
 	b := stuckBilling(t)
 	b.want(exitOK, "status", "row-a")
 	b.want(exitOK, "status report", "row-a")
@@ -65,6 +67,10 @@ func TestStatusAndWhyShowTheCursor(t *testing.T) {
 }
 
 func TestProgressSetCursorPassesBadRow(t *testing.T) {
+	inVirtualTime(t, testProgressSetCursorPassesBadRow)
+}
+
+func testProgressSetCursorPassesBadRow(t *testing.T) {
 	b := stuckBilling(t)
 	b.want(exitOK, "progress report --set-cursor row-b --reason ticket-7 --yes", "row-a", "row-b")
 	b.want(exitOK, "run report --tick "+b.at(2))
@@ -73,6 +79,10 @@ func TestProgressSetCursorPassesBadRow(t *testing.T) {
 }
 
 func TestProgressClearCursorWarnsAndRepeatsPages(t *testing.T) {
+	inVirtualTime(t, testProgressClearCursorWarnsAndRepeatsPages)
+}
+
+func testProgressClearCursorWarnsAndRepeatsPages(t *testing.T) {
 	b := stuckBilling(t)
 	b.want(exitCannotRun, "progress report --clear-cursor --reason x", "repeat", "--yes")
 	b.want(exitOK, "progress report --clear-cursor --reason x --yes", "repeat", "row-a")
@@ -84,7 +94,7 @@ func TestProgressClearCursorWarnsAndRepeatsPages(t *testing.T) {
 
 func TestProgressSkipRecordsGapUntilRerun(t *testing.T) {
 	for name, target := range map[string]string{"stack": "", "table": "--table locks "} {
-		t.Run(name, func(t *testing.T) {
+		runInVirtualTime(t, name, func(t *testing.T) {
 			b := stuckBilling(t)
 			why := "why report --json --at " + b.at(0)
 			b.want(exitOK, target+"progress report --skip --reason ticket-7 --yes")
@@ -103,6 +113,10 @@ func TestProgressSkipRecordsGapUntilRerun(t *testing.T) {
 }
 
 func TestProgressStartFromContinuesRenamedJob(t *testing.T) {
+	inVirtualTime(t, testProgressStartFromContinuesRenamedJob)
+}
+
+func testProgressStartFromContinuesRenamedJob(t *testing.T) {
 	b := stuckBilling(t)
 	b.fixed = true
 	b.SetHandler("sweeper", b.handlers["f-report"])
@@ -112,7 +126,9 @@ func TestProgressStartFromContinuesRenamedJob(t *testing.T) {
 	b.want(exitCannotRun, "progress sweeper --start-from report --reason rename --yes", b.at(0))
 }
 
-func TestProgressRejectsInvalidEdits(t *testing.T) {
+func TestProgressRejectsInvalidEdits(t *testing.T) { inVirtualTime(t, testProgressRejectsInvalidEdits) }
+
+func testProgressRejectsInvalidEdits(t *testing.T) {
 	b := stuckBilling(t)
 	const progress = "progress --reason x --yes "
 	for args, value := range map[string]string{
@@ -139,7 +155,7 @@ func TestWhyLeadsWithLastFailure(t *testing.T) {
 	yearly := nightly
 	yearly.Schedule = "cron(0 4 1 1 ? *)"
 	for name, before := range map[string]time.Duration{"first run": 0, "after a completed tick": time.Minute} {
-		t.Run(name, func(t *testing.T) {
+		runInVirtualTime(t, name, func(t *testing.T) {
 			w := newWorld(t, yearly)
 			if before > 0 {
 				w.want(exitOK, "run nightly --tick "+minute().Add(-before).Format(time.RFC3339))

@@ -6,7 +6,9 @@ import (
 	"testing"
 )
 
-func TestRunShowsHandlerReturnValue(t *testing.T) {
+func TestRunShowsHandlerReturnValue(t *testing.T) { inVirtualTime(t, testRunShowsHandlerReturnValue) }
+
+func testRunShowsHandlerReturnValue(t *testing.T) {
 	w := newWorld(t)
 	w.SetResponse("report", `{"orders": 3, "customer": "Zoë"}`)
 	w.want(exitOK, "run report", "completed after ", `It returned {"orders":3,"customer":"Zoë"}.`)

@@ -11,7 +11,9 @@ import (
 	"github.com/solotick/solotick/internal/repo/accounttest"
 )
 
-func TestScanSuggestsInputs(t *testing.T) {
+func TestScanSuggestsInputs(t *testing.T) { inVirtualTime(t, testScanSuggestsInputs) }
+
+func testScanSuggestsInputs(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Rule("first", "rate(1 day)", "report", `{"id": 9007199254740993}`)
 	w.account.Rule("same", "rate(1 day)", "report", `{"id":9007199254740993}`)
@@ -30,6 +32,10 @@ func TestScanSuggestsInputs(t *testing.T) {
 }
 
 func TestScanClaimsNoGuaranteeUntilARunAcquiresTheLock(t *testing.T) {
+	inVirtualTime(t, testScanClaimsNoGuaranteeUntilARunAcquiresTheLock)
+}
+
+func testScanClaimsNoGuaranteeUntilARunAcquiresTheLock(t *testing.T) {
 	for _, runtime := range []string{"provided.al2023", "custom", ""} {
 		w := newAdoptedWorld(t)
 		w.account.Functions["report"]["Runtime"] = runtime
@@ -46,6 +52,10 @@ func TestScanClaimsNoGuaranteeUntilARunAcquiresTheLock(t *testing.T) {
 }
 
 func TestScanListsSchedulesOfOtherTargets(t *testing.T) {
+	inVirtualTime(t, testScanListsSchedulesOfOtherTargets)
+}
+
+func testScanListsSchedulesOfOtherTargets(t *testing.T) {
 	const machine = "arn:aws:states:us-east-1:000000000000:stateMachine:m"
 	w := newAdoptedWorld(t)
 	w.account.Schedule("flow", "rate(1 day)", "", "")["Target"] = accounttest.Object{"Arn": machine}
@@ -60,7 +70,9 @@ func TestScanListsSchedulesOfOtherTargets(t *testing.T) {
 	}
 }
 
-func TestScanReportsOldLayers(t *testing.T) {
+func TestScanReportsOldLayers(t *testing.T) { inVirtualTime(t, testScanReportsOldLayers) }
+
+func testScanReportsOldLayers(t *testing.T) {
 	const layer = "arn:aws:lambda:us-east-1:000000000000:layer:solotick:"
 	w := newAdoptedWorld(t)
 	w.account.Functions["report"]["Layers"] = []accounttest.Object{{"Arn": layer + "9"}}
@@ -83,6 +95,10 @@ func TestScanReportsOldLayers(t *testing.T) {
 }
 
 func TestScanSuggestsOnlyInputsThatFit(t *testing.T) {
+	inVirtualTime(t, testScanSuggestsOnlyInputsThatFit)
+}
+
+func testScanSuggestsOnlyInputsThatFit(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Adopted("report")
 	for i := range 5 {
@@ -102,7 +118,9 @@ func TestScanSuggestsOnlyInputsThatFit(t *testing.T) {
 	}
 }
 
-func TestScanRecognizesGoFunctions(t *testing.T) {
+func TestScanRecognizesGoFunctions(t *testing.T) { inVirtualTime(t, testScanRecognizesGoFunctions) }
+
+func testScanRecognizesGoFunctions(t *testing.T) {
 	for _, runtime := range []string{"provided.al2023", "go1.x", ""} {
 		w := newAdoptedWorld(t)
 		w.account.Function("report")["Runtime"] = runtime
@@ -124,6 +142,10 @@ func TestScanRecognizesGoFunctions(t *testing.T) {
 }
 
 func TestScanWarnsThatGoFunctionIgnoresFence(t *testing.T) {
+	inVirtualTime(t, testScanWarnsThatGoFunctionIgnoresFence)
+}
+
+func testScanWarnsThatGoFunctionIgnoresFence(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Go("report", "{}", "SOLOTICK_FENCE=dynamodb")
 	w.want(exitOK, "scan --json", "SOLOTICK_FENCE has no effect")
@@ -131,6 +153,10 @@ func TestScanWarnsThatGoFunctionIgnoresFence(t *testing.T) {
 }
 
 func TestScanListsUpstreamJobAsTrigger(t *testing.T) {
+	inVirtualTime(t, testScanListsUpstreamJobAsTrigger)
+}
+
+func testScanListsUpstreamJobAsTrigger(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Function(installation.Observer, installation.TagVariable+"="+installation.ContinueTag)
 	for name, spec := range map[string]string{"report": `{"finishWithin": "1h"}`, "summary": `{"finishWithin": "1h", "after": "report"}`} {
@@ -140,7 +166,9 @@ func TestScanListsUpstreamJobAsTrigger(t *testing.T) {
 	w.want(exitOK, "scan summary", "after report", "once per tick")
 }
 
-func TestScanGivesStartJobOneLock(t *testing.T) {
+func TestScanGivesStartJobOneLock(t *testing.T) { inVirtualTime(t, testScanGivesStartJobOneLock) }
+
+func testScanGivesStartJobOneLock(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Go("report", `{"name": "other"}`)["Timeout"] = 300
 	w.account.Rule("hourly", "rate(1 hour)", "report", "")
@@ -151,7 +179,9 @@ func TestScanGivesStartJobOneLock(t *testing.T) {
 	w.want(exitFailed, "scan --json", "rejected by solotick.Start")
 }
 
-func TestScanNamesWhatALongJobLacks(t *testing.T) {
+func TestScanNamesWhatALongJobLacks(t *testing.T) { inVirtualTime(t, testScanNamesWhatALongJobLacks) }
+
+func testScanNamesWhatALongJobLacks(t *testing.T) {
 	w := newAdoptedWorld(t)
 	f := w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin": "1h"}`)
 	w.want(exitFailed, "scan --json", "has no observer", "solotick install", "solotick:continue=true")
@@ -176,6 +206,10 @@ func TestScanNamesWhatALongJobLacks(t *testing.T) {
 }
 
 func TestSharedJobsThatReadTheirIntervalCatchUp(t *testing.T) {
+	inVirtualTime(t, testSharedJobsThatReadTheirIntervalCatchUp)
+}
+
+func testSharedJobsThatReadTheirIntervalCatchUp(t *testing.T) {
 	for spec, catchesUp := range map[string]bool{`{}`: false, `{"finishWithin": "1h"}`: true, `{"name": "report"}`: true} {
 		w := newAdoptedWorld(t)
 		w.account.Go("report", spec)["Timeout"] = 300

@@ -19,6 +19,10 @@ func (w *adoptedWorld) wantCleanScan() {
 }
 
 func TestScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
+	inVirtualTime(t, testScanAcceptsTimeoutOfThirtyMinutes)
+}
+
+func testScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 	const layer = "arn:aws:lambda:us-east-1:000000000000:layer:solotick:"
 	w := newAdoptedWorld(t)
 	deploy := func(settings, version string, timeout int) {
@@ -47,6 +51,10 @@ func TestScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 }
 
 func TestScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
+	inVirtualTime(t, testScanWarnsThatOldObserverRejectsLongGoSettings)
+}
+
+func testScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Go("report", `{"workTime": "20m"}`)["Timeout"] = 1800
 	w.account.Function(installation.Observer, continuingObserver)
@@ -56,6 +64,10 @@ func TestScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
 }
 
 func TestScanWarnsAboutSuccessDestination(t *testing.T) {
+	inVirtualTime(t, testScanWarnsAboutSuccessDestination)
+}
+
+func testScanWarnsAboutSuccessDestination(t *testing.T) {
 	const next = accounttest.FunctionARN + "next"
 	sendsTo := func(condition string) accounttest.Object {
 		return accounttest.Object{"DestinationConfig": accounttest.Object{condition: accounttest.Object{"Destination": next}}}

@@ -107,7 +107,7 @@ func (c *campaign) wantRetryAdvice() {
 
 func TestRetrySendsOnlySkippedItems(t *testing.T) {
 	for name, replays := range map[string]bool{"API ignores keys": false, "API replays errors": true} {
-		t.Run(name, func(t *testing.T) {
+		runInVirtualTime(t, name, func(t *testing.T) {
 			c := newCampaign(t, time.Hour, map[bool]int{true: 2}[replays], 200, 0, 117, 199)
 			c.replays, c.tokens = replays, !replays
 			retry := c.complete(0)
@@ -124,6 +124,10 @@ func TestRetrySendsOnlySkippedItems(t *testing.T) {
 }
 
 func TestRetryResumesAndReportsWhatRemains(t *testing.T) {
+	inVirtualTime(t, testRetryResumesAndReportsWhatRemains)
+}
+
+func testRetryResumesAndReportsWhatRemains(t *testing.T) {
 	for _, tokens := range []bool{false, true} {
 		c := newCampaign(t, 0, 0, 9, 1, 3, 5, 7, 8)
 		c.tokens = tokens
@@ -149,6 +153,10 @@ func TestRetryResumesAndReportsWhatRemains(t *testing.T) {
 }
 
 func TestRetryFindsItemsThatLeftTheLockItem(t *testing.T) {
+	inVirtualTime(t, testRetryFindsItemsThatLeftTheLockItem)
+}
+
+func testRetryFindsItemsThatLeftTheLockItem(t *testing.T) {
 	c := newCampaign(t, 0, 0, 60, 4)
 	older := c.complete(0)
 	c.invalid = c.addresses[5:]
@@ -162,7 +170,9 @@ func TestRetryFindsItemsThatLeftTheLockItem(t *testing.T) {
 	c.wantSent(c.addresses[10:]...)
 }
 
-func TestRetryComparesWholeKeys(t *testing.T) {
+func TestRetryComparesWholeKeys(t *testing.T) { inVirtualTime(t, testRetryComparesWholeKeys) }
+
+func testRetryComparesWholeKeys(t *testing.T) {
 	c := newCampaign(t, 0, 0, 0)
 	long := strings.Repeat("é", 150)
 	c.tokens, c.addresses, c.invalid = true, []string{long + "a", long + "b", long + "c"}, []string{long + "b"}
@@ -173,7 +183,9 @@ func TestRetryComparesWholeKeys(t *testing.T) {
 	c.wantSent(long + "b")
 }
 
-func TestRetryRejectsInvalidUse(t *testing.T) {
+func TestRetryRejectsInvalidUse(t *testing.T) { inVirtualTime(t, testRetryRejectsInvalidUse) }
+
+func testRetryRejectsInvalidUse(t *testing.T) {
 	c := newCampaign(t, 0, 0, 2, 1)
 	c.want(exitCannotRun, "run export --skipped --yes", "--tick")
 	c.want(exitFailed, "run export --skipped --yes --tick "+c.at(0), "not completed")
@@ -185,7 +197,9 @@ func TestRetryRejectsInvalidUse(t *testing.T) {
 	c.wantSent()
 }
 
-func TestRetryOfAdoptedFunction(t *testing.T) {
+func TestRetryOfAdoptedFunction(t *testing.T) { inVirtualTime(t, testRetryOfAdoptedFunction) }
+
+func testRetryOfAdoptedFunction(t *testing.T) {
 	l := newLayer(t)
 	c := &campaign{addresses: []string{"a", "b", "c"}, invalid: []string{"b"}, responses: map[string]error{}}
 	l.work = c.work
@@ -203,7 +217,9 @@ func TestRetryOfAdoptedFunction(t *testing.T) {
 }
 
 // Package compat checks how the releases read the event.
-func TestRetryReportsOldFunction(t *testing.T) {
+func TestRetryReportsOldFunction(t *testing.T) { inVirtualTime(t, testRetryReportsOldFunction) }
+
+func testRetryReportsOldFunction(t *testing.T) {
 	for _, response := range []lambda.Result{
 		{FunctionError: "InputError", Payload: []byte(`{"errorMessage": "invalid input: unknown fields \"since\", \"solotick_rerun\""}`)},
 		{FunctionError: "InputError", Payload: []byte(`{"errorMessage": "the rerun ID: want at most 64 bytes of UTF-8, and only in a forced run"}`)},
@@ -231,7 +247,9 @@ func (f *oldFunction) Invoke(_ context.Context, _ string, input []byte) (lambda.
 	return f.response, nil
 }
 
-func TestSetCursorTakesItemKey(t *testing.T) {
+func TestSetCursorTakesItemKey(t *testing.T) { inVirtualTime(t, testSetCursorTakesItemKey) }
+
+func testSetCursorTakesItemKey(t *testing.T) {
 	const edit = "progress export --reason x --yes --set-cursor "
 	for tokens, rest := range map[bool][]string{false: {"u005", "u006"}, true: {"u003", "u005", "u006"}} {
 		c := newCampaign(t, 0, 0, 7)
@@ -252,6 +270,10 @@ func TestSetCursorTakesItemKey(t *testing.T) {
 }
 
 func TestWhyShowsCauseAndBlamesOnlyFailedItem(t *testing.T) {
+	inVirtualTime(t, testWhyShowsCauseAndBlamesOnlyFailedItem)
+}
+
+func testWhyShowsCauseAndBlamesOnlyFailedItem(t *testing.T) {
 	for _, partitions := range []int{0, 1} {
 		c := newCampaign(t, time.Duration(partitions)*time.Hour, 2*partitions, 7)
 		c.tokens, c.down = true, "u004"

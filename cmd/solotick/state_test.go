@@ -26,7 +26,9 @@ func (w *world) omits(words ...string) {
 	}
 }
 
-func TestStatusOfOverdueFirstTick(t *testing.T) {
+func TestStatusOfOverdueFirstTick(t *testing.T) { inVirtualTime(t, testStatusOfOverdueFirstTick) }
+
+func testStatusOfOverdueFirstTick(t *testing.T) {
 	w := newWorld(t)
 	if err := w.History.Watch(t.Context(), "report", history.Watched{Since: minute().Add(-time.Hour)}); err != nil {
 		t.Fatal(err)
@@ -35,6 +37,10 @@ func TestStatusOfOverdueFirstTick(t *testing.T) {
 }
 
 func TestSkippedFirstTickIsGapWithoutStart(t *testing.T) {
+	inVirtualTime(t, testSkippedFirstTickIsGapWithoutStart)
+}
+
+func testSkippedFirstTickIsGapWithoutStart(t *testing.T) {
 	e := newExport(t, time.Hour, 0)
 	e.start()
 	e.want(exitOK, "progress export --skip --reason x --yes")
@@ -45,6 +51,10 @@ func TestSkippedFirstTickIsGapWithoutStart(t *testing.T) {
 }
 
 func TestUnfinishedRerunShowsCommandThatResumesIt(t *testing.T) {
+	inVirtualTime(t, testUnfinishedRerunShowsCommandThatResumesIt)
+}
+
+func testUnfinishedRerunShowsCommandThatResumesIt(t *testing.T) {
 	e := newExport(t, time.Hour, 0)
 	e.want(exitOK, "run export --tick "+e.at(0))
 	e.badPage.Store(2)
@@ -60,7 +70,9 @@ func TestUnfinishedRerunShowsCommandThatResumesIt(t *testing.T) {
 }
 
 // DynamoDB rejects an update while a checkpoint's transaction includes the lock item.
-func TestStopOutlastsCheckpoints(t *testing.T) {
+func TestStopOutlastsCheckpoints(t *testing.T) { inVirtualTime(t, testStopOutlastsCheckpoints) }
+
+func testStopOutlastsCheckpoints(t *testing.T) {
 	e := newExport(t, time.Hour, 0)
 	e.start()
 	e.DB.Inject(locktest.Fault{Kind: locktest.FaultConflict, Operation: "UpdateItem", Count: 8})
@@ -69,6 +81,10 @@ func TestStopOutlastsCheckpoints(t *testing.T) {
 }
 
 func TestResumeOfAdoptedFunctionPromisesNoCatchUp(t *testing.T) {
+	inVirtualTime(t, testResumeOfAdoptedFunctionPromisesNoCatchUp)
+}
+
+func testResumeOfAdoptedFunctionPromisesNoCatchUp(t *testing.T) {
 	local := newWorld(t)
 	local.Manifest.Jobs[0].Function += trigger.LocalAlias
 	check := func(w *world) {
@@ -82,6 +98,10 @@ func TestResumeOfAdoptedFunctionPromisesNoCatchUp(t *testing.T) {
 }
 
 func TestProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
+	inVirtualTime(t, testProtectionIsUnverifiedUntilRunAcquiresLock)
+}
+
+func testProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
 	for _, runtime := range []string{"provided.al2023", ""} {
 		w := newAdoptedWorld(t)
 		w.account.Functions["report"]["Runtime"] = runtime
@@ -97,7 +117,9 @@ func TestProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
 	}
 }
 
-func TestWhyNamesMissingPolicy(t *testing.T) {
+func TestWhyNamesMissingPolicy(t *testing.T) { inVirtualTime(t, testWhyNamesMissingPolicy) }
+
+func testWhyNamesMissingPolicy(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Adopted("unpermitted")
 	w.account.Rule("minutely", "rate(1 minute)", "unpermitted", "")
@@ -114,6 +136,10 @@ func TestWhyNamesMissingPolicy(t *testing.T) {
 }
 
 func TestJobsWithConstantInputsAreNamedByRule(t *testing.T) {
+	inVirtualTime(t, testJobsWithConstantInputsAreNamedByRule)
+}
+
+func testJobsWithConstantInputsAreNamedByRule(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Adopted("tenants", trigger.InputsVariable+`=[{"tenant":"north"},{"tenant":"south"}]`)
 	w.account.Rule("North", "rate(1 day)", "tenants", `{"tenant":"north"}`)
@@ -128,6 +154,10 @@ func TestJobsWithConstantInputsAreNamedByRule(t *testing.T) {
 }
 
 func TestWhyPromisesOnlyRetriesThatAreOn(t *testing.T) {
+	inVirtualTime(t, testWhyPromisesOnlyRetriesThatAreOn)
+}
+
+func testWhyPromisesOnlyRetriesThatAreOn(t *testing.T) {
 	w := newAdoptedWorld(t)
 	tick := events.Tick{Time: minute(), Source: events.KindRule}
 	failure := errors.New("disk full")

@@ -33,7 +33,9 @@ func (f *observerFunction) Invoke(ctx context.Context, function string, input []
 	return out, err
 }
 
-func TestCheckSendsTestAlert(t *testing.T) {
+func TestCheckSendsTestAlert(t *testing.T) { inVirtualTime(t, testCheckSendsTestAlert) }
+
+func testCheckSendsTestAlert(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.account.Functions["report"]["Tags"] = accounttest.Object{"team": "payments"}
 	published := make(chan string, 10)
@@ -63,6 +65,10 @@ func TestCheckSendsTestAlert(t *testing.T) {
 }
 
 func TestTestAlertUsesObserverOfStack(t *testing.T) {
+	inVirtualTime(t, testTestAlertUsesObserverOfStack)
+}
+
+func testTestAlertUsesObserverOfStack(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitCannotRun, "check --test-alert report", "MonitoringProps.Shared")
 	requests := make(chan string, 1)

@@ -56,7 +56,9 @@ func TestTimeFlagsAcceptAllFormats(t *testing.T) {
 }
 
 // A date selects that day's tick. A duration selects the last tick before that time.
-func TestTimeInputResolvesToTick(t *testing.T) {
+func TestTimeInputResolvesToTick(t *testing.T) { inVirtualTime(t, testTimeInputResolvesToTick) }
+
+func testTimeInputResolvesToTick(t *testing.T) {
 	w := newWorld(t, nightly)
 	zone, err := time.LoadLocation(nightly.TimeZone)
 	if err != nil {
@@ -75,7 +77,9 @@ func TestTimeInputResolvesToTick(t *testing.T) {
 	}
 }
 
-func TestMistypedYear(t *testing.T) {
+func TestMistypedYear(t *testing.T) { inVirtualTime(t, testMistypedYear) }
+
+func testMistypedYear(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.Deliver(t.Context(), "sweeper", minute()); err != nil {
 		t.Fatal(err)
@@ -96,7 +100,9 @@ func TestMistypedYear(t *testing.T) {
 	}
 }
 
-func TestPrintedTimesAreValidInput(t *testing.T) {
+func TestPrintedTimesAreValidInput(t *testing.T) { inVirtualTime(t, testPrintedTimesAreValidInput) }
+
+func testPrintedTimesAreValidInput(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-2 * time.Minute)
 	if _, err := w.Deliver(t.Context(), "report", tick); err != nil {
@@ -116,6 +122,10 @@ func TestPrintedTimesAreValidInput(t *testing.T) {
 }
 
 func TestWhyAcceptsEventTimeFromHistory(t *testing.T) {
+	inVirtualTime(t, testWhyAcceptsEventTimeFromHistory)
+}
+
+func testWhyAcceptsEventTimeFromHistory(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-5 * time.Minute)
 	header := events.Header{Job: "report", Tick: tick, At: tick.Add(97 * time.Second)}

@@ -9,6 +9,10 @@ import (
 )
 
 func TestRunNamesUpstreamJobThatHasNotCompletedTick(t *testing.T) {
+	inVirtualTime(t, testRunNamesUpstreamJobThatHasNotCompletedTick)
+}
+
+func testRunNamesUpstreamJobThatHasNotCompletedTick(t *testing.T) {
 	w := newWorld(t, job.Spec{Name: "summary", After: "report", Schedule: report.Schedule, Lease: 5 * time.Second, Timeout: time.Minute, FinishWithin: time.Hour})
 	tick := minute().Format(time.RFC3339)
 	for _, flags := range []string{"--tick " + tick, "--force --yes --tick " + tick, "--from " + tick} {

@@ -17,6 +17,10 @@ func (deniedFunction) Invoke(context.Context, string, []byte) (lambda.Result, er
 }
 
 func TestWhyReportsManualRunThatNeverAcquiredLock(t *testing.T) {
+	inVirtualTime(t, testWhyReportsManualRunThatNeverAcquiredLock)
+}
+
+func testWhyReportsManualRunThatNeverAcquiredLock(t *testing.T) {
 	const due = "2025-03-02T02:00:00Z"
 	w := newAdoptedWorld(t)
 	w.cloud.Lambda = deniedFunction{w}

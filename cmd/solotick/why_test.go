@@ -13,6 +13,10 @@ import (
 )
 
 func TestWhyReportsTickBeforeFirstRunAsUncovered(t *testing.T) {
+	inVirtualTime(t, testWhyReportsTickBeforeFirstRunAsUncovered)
+}
+
+func testWhyReportsTickBeforeFirstRunAsUncovered(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.wantGolden("stack", exitFailed, "why report --at 2020-01-01T02:00:00Z", "--tick 2020-01-01T02:00:00Z --force")
@@ -31,6 +35,10 @@ func TestWhyReportsLastRunWithoutTick(t *testing.T) {
 }
 
 func TestRateScheduleIgnoresManualTicks(t *testing.T) {
+	inVirtualTime(t, testRateScheduleIgnoresManualTicks)
+}
+
+func testRateScheduleIgnoresManualTicks(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run sweeper --tick "+minute().Add(-17*time.Second).Format(time.RFC3339))
 	w.want(exitOK, "status sweeper --json", `"done_tick"`)
@@ -47,6 +55,10 @@ func TestRateScheduleIgnoresManualTicks(t *testing.T) {
 
 // A newly deployed job may have only manual runs.
 func TestWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
+	inVirtualTime(t, testWhyFindsManualRunsBeforeFirstDelivery)
+}
+
+func testWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitFailed, "why sweeper", "has never run")
 	tick := minute().Add(-time.Hour)
@@ -57,6 +69,10 @@ func TestWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
 }
 
 func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
+	inVirtualTime(t, testWhyFindsManualRunBetweenRateTicks)
+}
+
+func testWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 	w := newWorld(t)
 	due := minute().Add(-20*time.Minute + 42*time.Second)
 	if _, err := w.Deliver(t.Context(), "sweeper", due); err != nil {
@@ -74,6 +90,10 @@ func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 // A rate schedule can be due in the middle of a minute. "--tick now" must select that exact time,
 // because an earlier run may already have processed the start of the minute.
 func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
+	inVirtualTime(t, testTickNowSelectsRateTickInCurrentMinute)
+}
+
+func testTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 	w := newWorld(t)
 	var due, began time.Time
 	var got [3]string
@@ -108,7 +128,9 @@ func TestExecTickNowIsStartOfMinute(t *testing.T) {
 }
 
 // Every spelling of "now" selects the latest due time.
-func TestWhyAtNow(t *testing.T) {
+func TestWhyAtNow(t *testing.T) { inVirtualTime(t, testWhyAtNow) }
+
+func testWhyAtNow(t *testing.T) {
 	w := newWorld(t, nightly)
 	for _, now := range []string{"now", "Now", "just now"} {
 		if w.solotick("why", "nightly", "--json", "--at", now); strings.Contains(w.out, `"not_due"`) || !strings.Contains(w.out, " 04:00 ") {
@@ -131,7 +153,9 @@ func TestFutureTickIsRejected(t *testing.T) {
 	}
 }
 
-func TestWhyAtFutureTime(t *testing.T) {
+func TestWhyAtFutureTime(t *testing.T) { inVirtualTime(t, testWhyAtFutureTime) }
+
+func testWhyAtFutureTime(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.Deliver(t.Context(), "sweeper", minute()); err != nil {
 		t.Fatal(err)
@@ -144,6 +168,10 @@ func TestWhyAtFutureTime(t *testing.T) {
 
 // A dead holder must be reported even if the requested tick completed.
 func TestWhyReportsDeadHolderOfAnotherTick(t *testing.T) {
+	inVirtualTime(t, testWhyReportsDeadHolderOfAnotherTick)
+}
+
+func testWhyReportsDeadHolderOfAnotherTick(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Format(time.RFC3339)
 	w.want(exitOK, "run report --tick "+tick)
@@ -155,6 +183,10 @@ func TestWhyReportsDeadHolderOfAnotherTick(t *testing.T) {
 // A dead letter proves that its invocation ended, even if the last heartbeat is recent. A dead
 // letter with another request ID proves nothing, because the tick may have been rerun.
 func TestWhyUsesDeadLetterToDetectDeadHolder(t *testing.T) {
+	inVirtualTime(t, testWhyUsesDeadLetterToDetectDeadHolder)
+}
+
+func testWhyUsesDeadLetterToDetectDeadHolder(t *testing.T) {
 	w := newWorld(t)
 	tick := minute()
 	end := w.Begin(lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "report1"}), "report", tick)

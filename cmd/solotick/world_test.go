@@ -42,6 +42,8 @@ func newWorld(t *testing.T, more ...job.Spec) *world {
 	return w
 }
 
+func (w *world) getenv(name string) string { return w.env[name] }
+
 // commandLimit ends a command that would wait for the whole FinishWithin period, because the tests'
 // observers never poll, and so never retry a lost run.
 const commandLimit = 2 * time.Minute
@@ -53,7 +55,7 @@ func (w *world) solotick(args ...string) int {
 	ctx, cancel := context.WithTimeout(w.Context(), commandLimit)
 	defer cancel()
 	code := run(ctx, args, console{
-		Getenv: func(name string) string { return w.env[name] }, In: iotest.OneByteReader(strings.NewReader(w.stdin)), Out: &stdout, Err: &stderr, Interactive: w.stdin != "",
+		Getenv: w.getenv, AWS: w.inMemory, In: iotest.OneByteReader(strings.NewReader(w.stdin)), Out: &stdout, Err: &stderr, Interactive: w.stdin != "",
 	})
 	w.out, w.err = stdout.String(), stderr.String()
 	if strings.ContainsAny(w.out+w.err, "\x1b\x07\u009b") {
