@@ -1,53 +1,37 @@
-package observer
+package observer_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/repo/accounttest"
-	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/internal/repo/simulation"
 )
 
 // addUpstream adds hourly functions, and removes the export's trigger.
-func (s *installed) addUpstream(names ...string) {
-	s.account.Rule("hourly", everyHour, "missing", "")
+func (s *exportJob) addUpstream(names ...string) {
+	s.Account.Rule("hourly", hourlyCron, "missing", "")
 	for _, name := range names {
-		s.account.Adopted(name, `SOLOTICK_SPEC={"finishWithin":"1h"}`)
-		s.account.Rule(name, everyHour, name, "")
+		s.Account.Adopted(name, `SOLOTICK_SPEC={"finishWithin":"1h"}`)
+		s.Account.Rule(name, hourlyCron, name, "")
 	}
 }
 
-func (s *installed) setDeployed(at time.Time) {
-	s.account.Functions["export"]["LastModified"] = at.UTC().Format("2006-01-02T15:04:05.000+0000")
+func (s *exportJob) setDeployed(at time.Time) {
+	s.Account.Functions["export"]["LastModified"] = simulation.LastModified(at)
 }
 
 // complete runs a tick of an upstream function, and every invocation that follows.
-func (s *installed) complete(name string, tick time.Time) {
+func (s *exportJob) complete(name string, tick time.Time) {
 	s.Helper()
-	env := s.account.Functions[name]["Environment"].(accounttest.Object)["Variables"].(accounttest.Object)
-	config, loadErr := trigger.Load(func(variable string) string {
-		value, _ := env[variable].(string)
-		return value
-	})
-	spec, err := config.Spec(accounttest.FunctionARN+name+"#rule/"+name, time.Minute)
-	var published eventLog
-	_, runErr := singleton.Do(s.Context(), s.locks, spec, events.Tick{Time: tick, Source: events.KindRule},
-		func(context.Context, *singleton.Run) error { return nil }, singleton.WithPublisher(&published))
-	if err := errors.Join(loadErr, err, runErr, s.observe(published.details)); err != nil {
-		s.Fatal(err)
-	}
+	s.enqueue(name, name, tick)
 	s.drain()
 }
 
 func TestDiscoveredJobRunsAfterUpstreamJob(t *testing.T) {
-	inInstallation(t, `{"finishWithin":"1h","after":"import"}`, func(s *installed) {
+	inExportJob(t, `{"finishWithin":"1h","after":"import"}`, func(s *exportJob) {
 		s.addUpstream("import")
 		time.Sleep(50 * time.Minute)
 		s.poll(0)
@@ -59,16 +43,16 @@ func TestDiscoveredJobRunsAfterUpstreamJob(t *testing.T) {
 		s.wantPages(exportPages)
 		s.poll(overdue.Every)
 
-		delete(s.account.Functions, "import")
-		s.account.Messages = nil
-		if err := s.send(s.input); err != nil || !strings.Contains(fmt.Sprint(s.account.Messages), `unknown job`) {
-			s.Errorf("alerts after the upstream job was deleted: %v, error %v", s.account.Messages, err)
+		delete(s.Account.Functions, "import")
+		s.TakeMessages()
+		if err := s.Check(); err != nil || !strings.Contains(fmt.Sprint(s.Messages()), `unknown job`) {
+			s.Errorf("alerts after the upstream job was deleted: %v, error %v", s.Messages(), err)
 		}
 	})
 }
 
 func TestDiscoveredJobRunsOnceAfterRulesThatFireAtDifferentSeconds(t *testing.T) {
-	inInstallation(t, `{"finishWithin":"1h","after":"import,rates"}`, func(s *installed) {
+	inExportJob(t, `{"finishWithin":"1h","after":"import,rates"}`, func(s *exportJob) {
 		s.addUpstream("import", "rates")
 		s.poll(0)
 		for range 3 {
@@ -93,7 +77,7 @@ func TestDiscoveredJobStartsWithTickCompletedAfterItsDeployment(t *testing.T) {
 		"after the run":   {4 * time.Minute, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inInstallation(t, `{"finishWithin":"1h","after":"import"}`, func(s *installed) {
+			inExportJob(t, `{"finishWithin":"1h","after":"import"}`, func(s *exportJob) {
 				s.addUpstream("import")
 				due := time.Now().Truncate(time.Hour)
 				s.setDeployed(due.Add(c.deployed))
@@ -110,7 +94,7 @@ func TestDiscoveredJobStartsWithTickCompletedAfterItsDeployment(t *testing.T) {
 func TestDiscoveredJobStartsWithTickCoveredAfterItsDeployment(t *testing.T) {
 	// The export is due at 00:30, and is deployed just before the last upstream tick.
 	for last, pages := range map[time.Duration]int{time.Hour: exportPages, 2 * time.Hour: 0} {
-		inInstallation(t, `{"finishWithin":"1h","after":"import","schedule":"cron(30 0 * * ? *)"}`, func(s *installed) {
+		inExportJob(t, `{"finishWithin":"1h","after":"import","schedule":"cron(30 0 * * ? *)"}`, func(s *exportJob) {
 			s.addUpstream("import")
 			start := time.Now().Truncate(time.Hour)
 			s.setDeployed(start.Add(last - time.Minute))
@@ -126,9 +110,9 @@ func TestDiscoveredJobStartsWithTickCoveredAfterItsDeployment(t *testing.T) {
 }
 
 func TestDiscoveredJobWithInvalidAfterGetsNoTicks(t *testing.T) {
-	inInstallation(t, `{"finishWithin":"1h","after":"import"}`, func(s *installed) {
+	inExportJob(t, `{"finishWithin":"1h","after":"import"}`, func(s *exportJob) {
 		s.addUpstream("import")
-		s.account.Adopted("import") // without finishWithin
+		s.Account.Adopted("import") // without finishWithin
 		s.poll(overdue.Every, "export is failing")
 		nextTick := func() {
 			tick := time.Now().Truncate(time.Hour).Add(time.Hour)
@@ -139,8 +123,7 @@ func TestDiscoveredJobWithInvalidAfterGetsNoTicks(t *testing.T) {
 		nextTick()
 		s.wantPages(0)
 		nextTick()
-		s.poll(overdue.Every, "export is overdue")
-		if text := s.account.Messages[0].Text; !strings.Contains(text, "does not catch up") {
+		if text := s.poll(overdue.Every, "export is overdue"); !strings.Contains(text, "does not catch up") {
 			s.Errorf("the alert does not name the cause: %s", text)
 		}
 		s.drain()

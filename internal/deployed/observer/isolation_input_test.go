@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"strings"
@@ -8,9 +8,9 @@ import (
 )
 
 func TestInputThatCannotBeStoredHarmsOnlyItsJob(t *testing.T) {
-	inSharedAccount(t, func(s *sharedAccount) {
+	amongNeighbors(t, func(s *neighbors) {
 		s.deploy("bad", longSpec, false)
-		s.account.Schedule("bad", everyHour, "bad", `{"tick":"<aws.scheduler.scheduled-time>","template":"`+strings.Repeat("&", 100<<10)+`"}`)
+		s.Account.Schedule("bad", hourlyCron, "bad", `{"tick":"<aws.scheduler.scheduled-time>","template":"`+strings.Repeat("&", 100<<10)+`"}`)
 		s.pass(1)
 		s.wantReported("shorten the input")
 	})
@@ -18,11 +18,11 @@ func TestInputThatCannotBeStoredHarmsOnlyItsJob(t *testing.T) {
 
 func TestMalformedInputsAlertSaysThatEventsFail(t *testing.T) {
 	const input = `{"token":"` + accounttest.Secret + `"}`
-	inSharedAccount(t, func(s *sharedAccount) {
-		s.account.Schedule("bad", everyHour, "bad", input)
+	amongNeighbors(t, func(s *neighbors) {
+		s.Account.Schedule("bad", hourlyCron, "bad", input)
 		for _, inputs := range []string{"[" + input + "]", "[" + input + ",]"} {
 			s.deploy("bad", "{}", false, "SOLOTICK_INPUTS="+inputs)
-			s.must(s.observer.Check(s.Context(), true))
+			s.Must(s.Observer.Check(s.Context(), true))
 		}
 		if bad, _ := s.alerts(); len(bad) != 1 || !strings.Contains(bad[0], "SOLOTICK_INPUTS") || !strings.Contains(bad[0], "its events fail") {
 			t.Errorf("alerts: %q", bad)

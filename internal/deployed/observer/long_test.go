@@ -19,6 +19,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
+// queued is an invocation that Lambda has accepted.
+type queued struct {
+	function string
+	payload  []byte
+}
+
 var longJob = job.Spec{Name: "long", Schedule: "cron(0 2 * * ? *)", FinishWithin: 24 * time.Hour}
 
 // longStack is a stack with longJob.

@@ -13,12 +13,9 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -230,72 +227,6 @@ func TestNoticesRaisePerJobAlarmBriefly(t *testing.T) {
 			if m.poll(time.Duration(i+1) * overdue.Every); strings.Contains(w.log.String(), `msg="job overdue"`) != want {
 				w.Errorf("check %d: %s", i, &w.log)
 			}
-		}
-	})
-}
-
-func TestRenamedJobGetsCommandThatCopiesProgress(t *testing.T) {
-	const old = accounttest.FunctionARN + "export#rule/hourly"
-	for lock, change := range map[string]func(s *installed){
-		"export#rule/v2": func(s *installed) {
-			delete(s.account.Rules, "hourly")
-			s.account.Rule("v2", everyHour, "export", "")
-		},
-		"export": func(s *installed) {
-			s.addUpstream("import")
-			s.account.Go("export", `{"finishWithin":"1h","after":"import"}`)["Timeout"] = 60
-		},
-		"export2#rule/hourly": func(s *installed) {
-			delete(s.account.Functions, "export")
-			s.account.Go("export2", s.spec)["Timeout"] = 60
-			s.account.Rule("hourly", everyHour, "export2", "")
-		},
-	} {
-		inInstallation(t, `{"finishWithin":"1h"}`, func(s *installed) {
-			s.poll(0)
-			s.deliver()
-			change(s)
-			s.poll(overdue.Every, "export disappeared")
-			name, _, _ := strings.Cut(lock, "#")
-			if text := s.account.Messages[0].Text; !strings.Contains(text, " progress "+name+" --start-from '"+old+"' --reason rename\n") {
-				s.Error(text)
-			}
-			s.poll(overdue.Every)
-			if w, err := s.o.History.Watched(s.Context(), accounttest.FunctionARN+lock); err != nil || w.Replaces != old {
-				s.Errorf("%s replaces %q, error %v", lock, w.Replaces, err)
-			}
-		})
-	}
-}
-
-func TestAddingAfterWithCopiedProgressRepeatsNoHistory(t *testing.T) {
-	inInstallation(t, `{"finishWithin":"1h"}`, func(s *installed) {
-		const lock = accounttest.FunctionARN + "export"
-		last := time.Now()
-		s.deliver()
-		_, pauseErr := s.o.controls.Pause(s.Context(), lock+"#rule/hourly", control.Pause{By: "ana", Why: "rename"})
-		old, oldErr := s.o.controls.Look(s.Context(), lock+"#rule/hourly")
-		renamed, err := s.o.controls.Look(s.Context(), lock)
-		if err := errors.Join(pauseErr, oldErr, err, s.o.controls.StartFrom(s.Context(), renamed, old)); err != nil {
-			s.Fatal(err)
-		}
-		s.spec = `{"finishWithin":"1h","after":"import"}`
-		s.addUpstream("import")
-		s.account.Go("export", s.spec)["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
-		s.account.Functions["export"]["Timeout"] = 60
-		s.poll(0)
-		time.Sleep(time.Hour)
-		var first []byte // the observer's invocation
-		s.account.OnInvoke = func(_ string, payload []byte) { first = payload }
-		s.complete("import", last.Add(time.Hour))
-		var since time.Time
-		spec := job.Spec{Name: lock, FinishWithin: time.Hour, After: "import"}
-		_, err = singleton.Do(s.Context(), s.locks, spec, trigger.Config{}.Classify(first).Tick, func(_ context.Context, run *singleton.Run) error {
-			since = run.Since
-			return nil
-		})
-		if err != nil || !since.Equal(last) {
-			s.Errorf("the first interval starts at %s, want %s; error %v", since, last, err)
 		}
 	})
 }

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -360,3 +362,25 @@ func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 		}
 	})
 }
+
+// eventLog collects a run's events. A run publishes its start concurrently with its end.
+type eventLog struct {
+	mu      sync.Mutex
+	details []events.Detail
+}
+
+func (l *eventLog) Publish(_ context.Context, details ...events.Detail) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.details = append(l.details, details...)
+	return nil
+}
+
+const (
+	hourlyCron = "cron(0 * * * ? *)"
+	second     = time.Second
+	minute     = time.Minute
+	hour       = time.Hour
+)
+
+var errExport = errors.New("export failed")

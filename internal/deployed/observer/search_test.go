@@ -3,16 +3,12 @@ package observer
 import (
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
-	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 const (
@@ -112,45 +108,6 @@ func TestUnreadTriggerStartsNoTick(t *testing.T) {
 		}
 		if m.coldCheck(); invocations != 1 {
 			t.Errorf("%d invocations after the trigger was read", invocations)
-		}
-	})
-}
-
-func TestNewJobsShareOneDiscovery(t *testing.T) {
-	inInstallation(t, `{"finishWithin":"1h"}`, func(s *installed) {
-		s.poll(0)
-		invoked := map[string]int{}
-		s.account.OnInvoke = func(target string, _ []byte) { invoked[target]++ }
-		s.account.Latency = 75 * time.Millisecond
-		instances := map[*Observer]events.Detail{}
-		for i := range 10 {
-			name := fmt.Sprint("new-", i)
-			s.account.Go(name, s.spec)["Tags"] = s.account.Functions["export"]["Tags"]
-			s.account.Rule(name, "cron(0 * * * ? *)", name, "")
-			var published eventLog
-			spec := job.Spec{Name: accounttest.FunctionARN + name + "#rule/" + name, FinishWithin: time.Hour}
-			if _, err := singleton.Do(s.Context(), s.locks, spec, events.Tick{Time: time.Now().Truncate(time.Hour)}, s.writePage, singleton.WithPublisher(&published)); err != nil {
-				t.Fatal(err)
-			}
-			s.restart()
-			for _, d := range published.details {
-				if _, ended := d.(events.RunEnded); ended {
-					instances[s.o] = d
-				}
-			}
-		}
-		clear(s.account.Calls)
-		var running sync.WaitGroup
-		for o, d := range instances {
-			running.Go(func() {
-				if err := o.wake(s.Context(), d); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		running.Wait()
-		if s.minute(); s.account.Calls["ListRules"] != 1 || len(invoked) != 10 {
-			t.Errorf("requests %v, invoked %v", s.account.Calls, invoked)
 		}
 	})
 }

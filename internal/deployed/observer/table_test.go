@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"bytes"
@@ -29,21 +29,21 @@ func TestOnlyOutageOfWholeTableRaisesItsAlarm(t *testing.T) {
 		"one job's lock is throttled":   {dynamotest.Fault{Kind: dynamotest.FaultThrottle, Match: ofOneJob}, 0, false},
 		"one job's events are rejected": {dynamotest.Fault{Kind: dynamotest.FaultThrottle, Match: ofOneJob}, -1, false},
 	} {
-		inSharedAccount(t, func(s *sharedAccount) {
-			input, err := json.Marshal(overdue.Input{Jobs: []overdue.Job{}, Time: s.start.Add(time.Duration(c.minute) * time.Minute).Format(time.RFC3339)})
+		amongNeighbors(t, func(s *neighbors) {
+			input, err := json.Marshal(overdue.Input{Jobs: []overdue.Job{}, Time: midnight.Add(time.Duration(c.minute) * time.Minute).Format(time.RFC3339)})
 			if c.minute < 0 {
-				input, err = runEvent(events.RunEnded{Header: events.Header{Job: "arn:aws:lambda:us-east-1:0:function:plain", RunID: "1", At: s.start}, Outcome: "blocked"})
+				input, err = runEvent(events.RunEnded{Header: events.Header{Job: "arn:aws:lambda:us-east-1:0:function:plain", RunID: "1", At: midnight}, Outcome: "blocked"})
 			}
-			s.must(err)
+			s.Must(err)
 			c.fault.Count = -1
-			s.db.Inject(c.fault)
+			s.DB.Inject(c.fault)
 			ctx, cancel := context.WithTimeout(s.Context(), 5*time.Minute)
 			defer cancel()
-			if err := s.observer.Handle(ctx, input); err == nil && c.minute <= 0 {
+			if err := s.Observer.Handle(ctx, input); err == nil && c.minute <= 0 {
 				t.Errorf("%s: the fault caused no error", name)
 			}
-			if strings.Contains(s.log.String(), `msg="`+installation.TableFailure+`" table=solotick `) != c.alarm {
-				t.Errorf("%s: want alarm %t; log:\n%s", name, c.alarm, &s.log)
+			if strings.Contains(s.ObserverLog(), `msg="`+installation.TableFailure+`" table=solotick `) != c.alarm {
+				t.Errorf("%s: want alarm %t; log:\n%s", name, c.alarm, s.ObserverLog())
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"strings"
@@ -12,10 +12,10 @@ import (
 
 // A script that skips and then resumes sends two events, which different instances can receive.
 func TestConcurrentEventsKeepEachOthersMonitoringState(t *testing.T) {
-	inFleet(t, func(f *fleet) {
+	inMonitoring(t, func(f *stepped) {
 		j := f.adopt(hourlyCron)
 		until(minute)
-		f.db.Inject(dynamotest.Fault{Operation: "PutItem", Kind: dynamotest.FaultDelay, Wait: second, Count: 2, Match: func(r dynamotest.FaultRequest) bool {
+		f.DB.Inject(dynamotest.Fault{Operation: "PutItem", Kind: dynamotest.FaultDelay, Wait: second, Count: 2, Match: func(r dynamotest.FaultRequest) bool {
 			return strings.Contains(string(r.Body), `"watched"`)
 		}})
 		at := time.Now()
@@ -23,13 +23,13 @@ func TestConcurrentEventsKeepEachOthersMonitoringState(t *testing.T) {
 		for _, action := range []events.Control{events.ControlSkip, events.ControlResume} {
 			instances.Go(func() {
 				d := events.ControlChanged{Header: events.Header{Job: j.Spec.Name, At: at}, Control: action}
-				if err := f.observer.OnEvent(f.Context(), events.Envelope{ID: string(action), Detail: d}); err != nil {
+				if err := f.Observer.OnEvent(f.Context(), events.Envelope{ID: string(action), Detail: d}); err != nil {
 					f.Error(err)
 				}
 			})
 		}
 		instances.Wait()
-		if w, err := f.observer.History.Watched(f.Context(), j.Spec.Name); err != nil || !w.Since.Equal(at) || !w.Edited.Equal(at) {
+		if w, err := f.History.Watched(f.Context(), j.Spec.Name); err != nil || !w.Since.Equal(at) || !w.Edited.Equal(at) {
 			f.Errorf("got %+v, %v, want a resume and a skip at %s", w, err, at)
 		}
 	})

@@ -135,7 +135,7 @@ func (s *Installation) Invoke(target string, payload []byte) Invocation {
 func (s *Installation) Send(target string, payload []byte, delay time.Duration) (requestID string) {
 	requestID = rand.Text()
 	v, found := s.version(target)
-	if found && !s.intercepted(target, payload) {
+	if found {
 		s.async(delay, v.retries, func() bool { return s.invoke(target, requestID, payload).Err == nil })
 	}
 	return requestID
@@ -234,6 +234,9 @@ func (l lambdaService) Invoke(_ context.Context, target string, payload []byte) 
 func (l lambdaService) InvokeAsync(target string, payload []byte, _ int) ([]string, error) {
 	if _, found := l.s.version(target); !found {
 		return nil, lambda.ErrUnknownFunction
+	}
+	if l.s.intercepted(target, payload) {
+		return []string{rand.Text()}, nil
 	}
 	return []string{l.s.Send(target, payload, l.s.latency)}, nil
 }

@@ -98,6 +98,13 @@ func (w logWriter) Write(line []byte) (int, error) {
 	return w.s.observerLog.Write(line)
 }
 
+// ObserverLog returns what the observer has logged since the last [Installation.TakeObserverLog].
+func (s *Installation) ObserverLog() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.observerLog.String()
+}
+
 // TakeObserverLog returns what the observer has logged since the last call.
 func (s *Installation) TakeObserverLog() string {
 	s.mu.Lock()

@@ -89,7 +89,7 @@ type Installation struct {
 	// HoldEvents makes the bus keep events in Held, until [Installation.DeliverHeld].
 	HoldEvents bool
 	Held       [][]byte
-	// Intercept, if set, receives each asynchronous invocation of a function first. If it returns
+	// Intercept, if set, receives each of the observer's invocations of a function. If it returns
 	// true, the function does not run. Calls do not overlap, and must not use the installation.
 	Intercept func(target string, payload []byte) bool
 	// ColdStart delays synchronous invocations, which only commands make.
