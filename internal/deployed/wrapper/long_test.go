@@ -45,6 +45,7 @@ func continuation(marker string) string {
 }
 
 func TestHandlerRunsPartitionsAndFinalStep(t *testing.T) {
+	t.Parallel()
 	f := function(t, "long runtime", map[string]string{
 		describe.Spec: `{"name": "long", "finishWithin": "1h", "partitions": 2}`, describe.Continuations: "true", describe.Final: "true",
 	}, time.Minute)
@@ -111,6 +112,7 @@ func TestAdoptedHandlerRunsPartitionsAndFinalStep(t *testing.T) {
 }
 
 func TestNamedJobWithFinishWithinRequiresConstruct(t *testing.T) {
+	t.Parallel()
 	env := map[string]string{describe.Spec: `{"name": "from-template", "finishWithin": "1h"}`}
 	function(t, "long runtime", env, time.Minute).MustFail(tick(1, ""), "Solotick.Configuration", "cdk.NewSingletonJob")
 }

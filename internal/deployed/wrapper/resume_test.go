@@ -54,6 +54,7 @@ func requestRunAPI(ctx context.Context, method, path, body string, response any)
 }
 
 func TestHandlerResumesACursorInItsOwnInterval(t *testing.T) {
+	t.Parallel()
 	for delivered, want := range map[int][]string{
 		2: {"event 3: (1,3]m"},
 		5: {"event 3: (1,3]m", "event 5: (3,5]"},

@@ -53,6 +53,7 @@ func ofKind(kind lambda.EventKind) func(lambda.Event) bool {
 func tick(minute int, do string) string { return wrappertest.Tick(minute, do, "") }
 
 func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
+	t.Parallel()
 	began := time.Now()
 	f := function(t, "runtime", nil, time.Minute)
 	event := wrappertest.Tick(1, "", `"report":   "<daily>", "source": "crm"`)
@@ -80,6 +81,7 @@ func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 }
 
 func TestFailureKeepsTypeAndStack(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	res := f.MustFail(tick(1, "fail"), "CustomerError", `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: CustomerError: no such customer`)
 	if !strings.Contains(string(res.Payload), `"stackTrace":[{"path":"app.go","line":7,"label":"find"}]`) {
@@ -92,6 +94,7 @@ func TestFailureKeepsTypeAndStack(t *testing.T) {
 }
 
 func TestRuntimeExitFailsRun(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	f.MustFail(tick(1, "exit"), "Runtime.ExitError", `: failed: the runtime exited: exit status 9`)
 	if exited := f.Await("the process to exit", ofKind(lambda.EventExited)); exited.Reason != "exit status 9" {
@@ -103,6 +106,7 @@ func TestRuntimeExitFailsRun(t *testing.T) {
 }
 
 func TestTimeoutKillsRuntime(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", withLease("2s"), 7*time.Second)
 	f.MustFail(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout")
 	checkChildrenExited(t, f)
@@ -134,6 +138,7 @@ func checkChildrenExited(t *testing.T, f *wrappertest.Function) {
 }
 
 func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", withLease("3s"), time.Minute)
 	lost := make(chan lambda.Result)
 	go func() { lost <- f.Invoke(tick(1, "start others and sleep")) }()
@@ -149,6 +154,7 @@ func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
 }
 
 func TestRuntimeDiesWithWrapper(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
@@ -162,6 +168,7 @@ func TestRuntimeDiesWithWrapper(t *testing.T) {
 }
 
 func TestForwardsSIGTERM(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
@@ -175,6 +182,7 @@ func TestForwardsSIGTERM(t *testing.T) {
 }
 
 // The other wrapper starts first and receives this wrapper's command line as arguments.
+// The test is not parallel: a process that starts while the script is being written keeps it from running.
 func TestChainedWrapper(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "other")
 	if err := os.WriteFile(other, []byte("#!/bin/sh\necho \"other: $*\"\nexec \"$@\"\n"), 0o700); err != nil {
@@ -195,6 +203,7 @@ func TestChainedWrapper(t *testing.T) {
 // The wrapper must keep running after a run is stopped. If the wrapper exited, Lambda might
 // retry the event.
 func TestStoppedRun(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", withLease("3s"), time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
@@ -222,6 +231,7 @@ func TestStoppedRun(t *testing.T) {
 
 // Under the supersede policy, a newer tick kills the older run's process.
 func TestSupersededRun(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", map[string]string{"SOLOTICK_SPEC": `{"name": "mail-digest", "lease": "3s", "policy": "supersede"}`}, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "start others and sleep")) }()
@@ -234,6 +244,7 @@ func TestSupersededRun(t *testing.T) {
 }
 
 func TestLargeResponseIsOmitted(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	if a := f.MustSucceed(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "200002 bytes") {
 		t.Errorf("%+v, response %.10s", a.Result, a.Response)
@@ -241,6 +252,7 @@ func TestLargeResponseIsOmitted(t *testing.T) {
 }
 
 func TestForwardsRuntimeInitError(t *testing.T) {
+	t.Parallel()
 	f := function(t, "broken runtime", nil, time.Minute)
 	f.MustFail(tick(1, ""), "KeyError", "KeyError: 'ORDERS'")
 	if exited := f.Await("the process to exit", ofKind(lambda.EventExited)); exited.Reason != "exit status 3" {
@@ -249,6 +261,7 @@ func TestForwardsRuntimeInitError(t *testing.T) {
 }
 
 func TestRejectsEventWithoutTick(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	for event, want := range map[string]string{
 		`{"report": "daily"}`: "custom fields",
@@ -266,6 +279,7 @@ func TestRejectsEventWithoutTick(t *testing.T) {
 
 // The tick field is always present, so a handler can read it unconditionally.
 func TestEventAlwaysHasTickField(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute)
 	const ruleFields = `"source": "aws.events", "detail-type": "Scheduled Event", "time": "2026-12-01T03:00:00Z", "id": "x"}`
 	// The cases must be in tick order, because a tick does not run after a newer tick has
@@ -284,6 +298,7 @@ func TestEventAlwaysHasTickField(t *testing.T) {
 }
 
 func TestInvalidConfigurationFailsInit(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		env  map[string]string
 		want []string
@@ -307,6 +322,7 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 }
 
 func TestRejectsConcurrentEnvironment(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", nil, time.Minute, func(f *lambda.Function) { f.MaxConcurrency = 10 })
 	f.MustFail(tick(1, ""), "Solotick.Configuration", "AWS_LAMBDA_MAX_CONCURRENCY")
 	if want := `invalid AWS_LAMBDA_MAX_CONCURRENCY "10"`; !strings.Contains(f.Printed(), want) {
@@ -315,6 +331,7 @@ func TestRejectsConcurrentEnvironment(t *testing.T) {
 }
 
 func TestUnusedFenceIsAWarning(t *testing.T) {
+	t.Parallel()
 	f := function(t, "runtime", map[string]string{"SOLOTICK_FENCE": "dynamodb"}, time.Minute)
 	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Warning != runapi.UnusedFenceWarning {
 		t.Errorf("without a request: %+v", a.Result)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -50,6 +51,11 @@ func TestMain(m *testing.M) {
 		os.Exit(reportInit())
 	case os.Args[1] == "sleeps":
 		time.Sleep(time.Hour)
+	}
+	// The tests mostly wait, so the default of one test per CPU is too low. The command line overrides this.
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
 	}
 	os.Exit(m.Run())
 }

@@ -72,13 +72,15 @@ func write(t *testing.T, root string, files map[string]string) {
 	}
 }
 
+const pollInterval = 10 * time.Millisecond
+
 // load is like Load, but looks for jobs that import the fake solotick package.
 func load(t *testing.T, o Options) (*Project, error) {
 	t.Helper()
 	if o.Cache == "" {
 		o.Cache = t.TempDir()
 	}
-	l := loader{Options: o, startPackage: "example.com/shop/start", describeTimeout: time.Minute}
+	l := loader{Options: o, startPackage: "example.com/shop/start", describeTimeout: time.Minute, pollInterval: pollInterval}
 	p, err := l.load(t.Context())
 	if err == nil {
 		t.Cleanup(func() {

@@ -120,7 +120,7 @@ type Options struct {
 // Load loads the project. It fails if the input is invalid or no job is usable. Close the
 // project after the last function has been started.
 func Load(ctx context.Context, o Options) (*Project, error) {
-	l := loader{Options: o, startPackage: "github.com/solotick/solotick", describeTimeout: 5 * time.Second}
+	l := loader{Options: o, startPackage: "github.com/solotick/solotick", describeTimeout: 5 * time.Second, pollInterval: 400 * time.Millisecond}
 	return l.load(ctx)
 }
 
@@ -129,6 +129,7 @@ type loader struct {
 	Options
 	startPackage    string        // import path of the package that defines Start
 	describeTimeout time.Duration // time limit for a program to call Start
+	pollInterval    time.Duration // how often the files are polled
 
 	input       *input
 	soleJobDir  string          // see [loader.findSoleJob]

@@ -58,7 +58,7 @@ func TestRebuildInstallsOnlyValidVersions(t *testing.T) {
 	if jobs != "a b" || !slices.Equal(change.Renewed, []string{"a"}) || change.Problems != nil || change.Functions[0].Spec.Schedule != "rate(7 minutes)" || change.Functions[0].Bootstrap != program {
 		t.Errorf("%+v", change)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*pollInterval)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*pollInterval+10*settleTime)
 	defer cancel()
 	if c, err := p.Rebuild(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("Rebuild without a change: %v, %v", c, err)

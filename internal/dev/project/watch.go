@@ -12,17 +12,13 @@ import (
 	"time"
 )
 
-const (
-	// pollInterval is how often the files are polled.
-	pollInterval = 400 * time.Millisecond
-	// settleTime is the quiet period before a build. An editor may save by renaming a temporary
-	// file, and a checkout writes many files.
-	settleTime = 50 * time.Millisecond
-)
+// settleTime is the quiet period before a build. An editor may save by renaming a temporary
+// file, and a checkout writes many files.
+const settleTime = 50 * time.Millisecond
 
 // awaitChange blocks until the files differ from the last snapshot.
 func (l *loader) awaitChange(ctx context.Context) error {
-	timer := time.NewTimer(pollInterval)
+	timer := time.NewTimer(l.pollInterval)
 	defer timer.Stop()
 	for last := l.seen; ; {
 		select {
@@ -33,7 +29,7 @@ func (l *loader) awaitChange(ctx context.Context) error {
 		now := l.snapshot()
 		switch {
 		case maps.Equal(now, l.seen):
-			timer.Reset(pollInterval)
+			timer.Reset(l.pollInterval)
 		case maps.Equal(now, last):
 			l.seen = now
 			return nil
