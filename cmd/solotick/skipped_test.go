@@ -206,7 +206,7 @@ func testRetryOfAdoptedFunction(t *testing.T) {
 	l.want(exitOK, "run report --tick 2025-03-04", `skipped 1 item: "b"`)
 	const retry = "run report --skipped --yes --tick 2025-03-04"
 	c.invalid, c.sent, l.old = nil, nil, true
-	l.want(exitCannotRun, retry, "too old for --skipped")
+	l.want(exitCannotRun, retry, "too old for --skipped", "use --force")
 	l.old = false
 	if l.want(exitOK, retry); !slices.Equal(c.sent, []string{"b"}) {
 		t.Errorf("sent %q, want only the skipped item", c.sent)

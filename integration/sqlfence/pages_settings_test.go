@@ -6,6 +6,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -72,6 +73,39 @@ func TestPostgresSQLPagesNamesLeaseAfterTimeout(t *testing.T) {
 				t.Helper()
 				if err := runOnePage(t, db, spec, page); !strings.Contains(fmt.Sprint(err), "lease of 3s") {
 					t.Errorf("got %v, want an error that names the lease", err)
+				}
+			})
+		})
+	}
+}
+
+// The page fails under a limit of the role, and succeeds with the statement that the error names.
+func TestPostgresSQLPagesNamesLowerTimeoutAndItsRemedy(t *testing.T) {
+	t.Parallel()
+	for setting, page := range map[string]func(context.Context, *sql.Tx) error{
+		"statement_timeout": func(ctx context.Context, tx *sql.Tx) error {
+			_, err := tx.ExecContext(ctx, "SELECT pg_sleep(3)")
+			return err
+		},
+		"idle_in_transaction_session_timeout": func(context.Context, *sql.Tx) error { time.Sleep(3 * time.Second); return nil },
+	} {
+		t.Run(setting, func(t *testing.T) {
+			t.Parallel()
+			withDrivers(t, setting+"=1000", func(t *testing.T, db *sql.DB) {
+				t.Helper()
+				err := runOnePage(t, db, billing, page)
+				remedy := regexp.MustCompile(`SET LOCAL ` + setting + ` = \d+`).FindString(fmt.Sprint(err))
+				if remedy == "" || !strings.Contains(err.Error(), "role or database") {
+					t.Fatalf("got %v, want an error that names the setting", err)
+				}
+				err = runOnePage(t, db, billing, func(ctx context.Context, tx *sql.Tx) error {
+					if _, err := tx.ExecContext(ctx, remedy); err != nil {
+						return err
+					}
+					return page(ctx, tx)
+				})
+				if err != nil {
+					t.Errorf("after %s: %v", remedy, err)
 				}
 			})
 		})

@@ -68,13 +68,26 @@ func (t sqlTimeouts) set() string {
 	return fmt.Sprintf("SET LOCAL idle_in_transaction_session_timeout = %d; SET LOCAL statement_timeout = %d", t.idle, t.statement)
 }
 
-// explainTimeout names the lease in the error of a page that the server has ended. After an idle
-// timeout the server closes the connection, so the driver may report no code.
-func explainTimeout(err error, took, lease time.Duration) error {
+// explain names the limit in the error of a page that the server has ended. After an idle timeout the
+// server closes the connection, so the driver may report no code.
+func (t sqlTimeouts) explain(err error, took, lease time.Duration) error {
 	_, broken := errors.AsType[*net.OpError](err)
-	ended := broken || errors.Is(err, driver.ErrBadConn) || sqlState(err) == statementCanceled || sqlState(err) == idleTimeout
-	if !ended || took < lease {
+	var setting string
+	var limit time.Duration
+	switch {
+	case sqlState(err) == statementCanceled:
+		setting, limit = "statement_timeout", time.Duration(t.statement)*time.Millisecond
+	case sqlState(err) == idleTimeout, broken, errors.Is(err, driver.ErrBadConn):
+		setting, limit = "idle_in_transaction_session_timeout", time.Duration(t.idle)*time.Millisecond
+	default:
 		return err
+	}
+	if took < limit {
+		return err
+	}
+	if took < lease {
+		return fmt.Errorf("%w; the page took %s, and the role or database limits %s to %s: use smaller pages, or start each page with SET LOCAL %s = %d",
+			err, took.Round(time.Millisecond), setting, limit, setting, lease.Milliseconds())
 	}
 	return fmt.Errorf("%w; the page took %s, and its statements and pauses are each limited to the lease of %s: use smaller pages, or raise Lease", err, took.Round(time.Millisecond), lease)
 }

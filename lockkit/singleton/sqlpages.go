@@ -174,7 +174,7 @@ func (l *sqlLoop) commitPage(ctx context.Context, page func(*sql.Tx) (cursor str
 	if err == nil {
 		l.at = next
 	} else if l.table.postgres && ctx.Err() == nil {
-		err = explainTimeout(err, time.Since(began), l.run.lease.Duration())
+		err = l.table.pageTimeouts.explain(err, time.Since(began), l.run.lease.Duration())
 	}
 	return err
 }

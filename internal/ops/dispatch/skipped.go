@@ -23,7 +23,7 @@ import (
 var ErrNotRetried = errors.New("cannot retry all skipped items")
 
 // ErrRetryUnsupported means that the function cannot retry only the skipped items.
-var ErrRetryUnsupported = errors.New("the function or its layer is too old for --skipped: deploy it again with this version of solotick; nothing was run")
+var ErrRetryUnsupported = errors.New("the function or its layer is too old for --skipped, so nothing was run: deploy it again with this version of solotick, or use --force instead, which repeats every item of the tick with its original idempotency key")
 
 // PlanRetry prepares a backfill that handles only the skipped items of a completed tick, and changes
 // nothing. The resume argument is the same as for [PlanBackfill].
