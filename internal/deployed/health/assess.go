@@ -41,16 +41,26 @@ type Report struct {
 	Undelivered time.Time
 	// Waiting is set by [Report.WithUpstream] while a job with After waits for its upstream jobs.
 	Waiting *Waiting
-	// Missed is set by [Report.WithMissed], oldest first. MissedPending reports that more ticks seem to
-	// be missed, but are too recent to be sure.
+	// Missed is set by [Report.WithLedger], oldest first. It omits the ticks that make the job overdue or
+	// failing. MissedPending reports that more ticks seem to be missed, but are too recent to be sure.
 	Missed        []MissedTicks
 	MissedPending bool
-	MissedUnread  error // set by a caller that cannot read the missed ticks
+	MissedUnread  error // set by a caller that cannot read the ledger or the closures
+	// Closures is set by [Report.WithClosures]. Closed is the closure without which the job would be
+	// failing or overdue, or nil.
+	Closures Closures
+	Closed   *Closure
 	// Unread is the error from reading the job or an upstream job. A [Lookup] can set it.
 	Unread error
 
 	watched   history.Watched
 	delivered time.Time
+	at        time.Time // the time of the report
+
+	ledger       ledger
+	missed       tickList      // all missed ticks, including closed ones
+	missedRanges []MissedTicks // the missed ticks that are not closed
+	past         pastRuns
 
 	job     Job
 	times   *overdue.Watch // the due times, which a job with After can take from upstream; nil if unknown
@@ -80,7 +90,7 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	r := Report{
 		Lock: lock, Phase: Phase(lock, now), Done: lock.Tick, NextAttempt: NextAttempt(lock, now), Since: watched.Since,
 		Paused: lock.Rests && lock.Paused != nil, Disabled: j.Disabled, Off: off, turnedOff: turnedOff || off != "",
-		watched: watched, delivered: delivered, job: j, changed: watched.Changed, times: dueTimes(j, cmp.Or(delivered, lock.Tick, watched.Since)),
+		watched: watched, delivered: delivered, at: now, job: j, changed: watched.Changed, times: dueTimes(j, cmp.Or(delivered, lock.Tick, watched.Since)),
 	}
 	_, r.Partitions = units(lock, now)
 	if j.Tickless {
@@ -89,7 +99,10 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	if r.Paused {
 		return r
 	}
-	r.Failure = cmp.Or(j.Problem, failure(j, lock, now))
+	r.Failure = j.Problem
+	if !r.failureSkipped() {
+		r.Failure = cmp.Or(r.Failure, failure(j, lock, now))
+	}
 	if !r.Disabled && j.Spec.After == "" {
 		r.Overdue, r.Undelivered = missed(j, r.Done, watched, delivered, now)
 	}
@@ -107,6 +120,19 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 		r.Cause = cmp.Or(j.Problem, cause(r, now))
 	}
 	return r.withUnproven(now).withObstacle(watched)
+}
+
+// failureSkipped reports whether an operator has skipped the tick of the job's last run. Only the time
+// of the skip tells that run from a later rerun, and the observer may not have recorded it yet.
+func (r Report) failureSkipped() bool {
+	s, edited := r.Lock, r.watched.Edited
+	g, found := gapOf(s)
+	idle := !s.Held() && !s.Rests && s.Chain == nil && s.Prev != nil
+	if !found || !idle || g.To.Before(s.Tick) {
+		return false
+	}
+	inGap := s.Prev.Tick.After(g.From) && !s.Prev.Tick.After(g.To)
+	return inGap && (edited.Before(g.To) || !edited.Before(s.Prev.Started))
 }
 
 // firstAttempted returns the tick whose first attempt made the job overdue. Until a run saves a

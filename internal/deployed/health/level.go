@@ -1,10 +1,6 @@
 package health
 
-import (
-	"slices"
-
-	"github.com/solotick/solotick/internal/base/phase"
-)
+import "github.com/solotick/solotick/internal/base/phase"
 
 // Level is a job's health in one word. Levels are ordered, and the worst is the lowest.
 type Level int
@@ -32,6 +28,12 @@ func (l Level) String() string {
 // Unhealthy reports whether the job needs an operator's attention.
 func (l Level) Unhealthy() bool { return l <= Incomplete }
 
+// NeedsAttention reports whether the job needs an operator. No report decides that by itself.
+func (r Report) NeedsAttention() bool { return r.Level().Unhealthy() }
+
+// NothingToDo reports whether the job is healthy, and is known to have no unfinished work.
+func (r Report) NothingToDo() bool { return r.Level() == Healthy && r.Unfinished().Empty() }
+
 // Problem says why a job is [Blocked].
 func (r Report) Problem() string { return r.job.Problem }
 
@@ -49,10 +51,11 @@ func (r Report) Level() Level {
 		return Failing
 	case r.turnedOff:
 		return Disabled
-	case slices.ContainsFunc(r.Missed, func(m MissedTicks) bool { return !m.Expected }):
-		return Missed
-	case len(Notices(r.Lock)) > 0 || len(Skipped(r.Lock)) > 0:
-		return Incomplete
+	}
+	if list := r.Unfinished().Entries; len(list) > 0 && list[0].Level != Healthy {
+		return list[0].Level
+	}
+	switch {
 	case !r.NextAttempt.IsZero():
 		return Retrying
 	case r.Phase == phase.Stopped:

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -39,56 +38,33 @@ type Notice struct {
 // newest error that did not keep a tick from completing.
 func Notices(s control.State) (all []Notice) {
 	for _, u := range s.Undone {
-		all = append(all, workLeft(u))
+		if !u.Skipped {
+			all = append(all, workLeftEntry(u).Notice())
+		}
 	}
 	if s.Ignored != nil {
-		all = append(all, ignoredError(*s.Ignored))
+		all = append(all, ignoredEntry(*s.Ignored).Notice())
 	}
 	return all
 }
 
-func workLeft(u control.Undone) Notice {
-	const causes = "The likely cause is a swallowed exception, a cached response or an early return. To end a tick early on purpose, call Commit. "
-	n := Notice{Kind: WorkLeft, Since: u.Since, Tick: u.Tick, At: u.At, Flags: rerunFlags(u.Tick)}
-	handler := "its handler"
-	switch {
-	case u.Partition != nil:
-		handler = fmt.Sprint("partition ", *u.Partition)
-	case u.Final:
-		handler = "its final handler"
-	}
-	position := "which had stopped at cursor " + cut.Quote(u.Cursor, 120)
-	if itemloop.IsMark(u.Cursor) {
-		position = "which had finished, so the code after the loop may not have run"
-	}
-	n.Text = fmt.Sprintf("tick %s completed with work left: %s returned success without calling the loop, %s", formatTime(u.Tick), handler, position)
-	switch {
-	case u.Cursor == "": // the entry has absorbed older ones, and a backfill may have shortened it
-		n.Text = fmt.Sprintf("%d ticks up to %s completed with work left: their handler returned success without calling the loop", u.Ticks, formatTime(u.Tick))
-		n.Advice = causes + "This rerun repeats the pages already written, and the complete ticks in between:"
-		n.Flags = []string{"--from", exactTime(u.Since.Truncate(time.Second).Add(time.Second)), "--to", exactTime(u.Tick), "--force"}
-		if u.Since.IsZero() { // a range needs a start
-			n.Flags[1] = "FIRST_TICK"
-		}
-	case u.Resumes:
-		n.Advice = causes + "This rerun does only the rest, and repeats no pages:"
-	default:
-		n.Advice = causes + "This rerun repeats all pages already written:"
-	}
-	return n
+// Notice returns the entry in the format of the JSON output. Its Kind is empty unless the entry is
+// missed ticks, work left, a gap or an ignored error.
+func (e Entry) Notice() Notice {
+	kinds := map[Kind]NoticeKind{KindMissed: NotRun, KindWorkLeft: WorkLeft, KindGap: DroppedData, KindIgnoredError: IgnoredError}
+	return Notice{Kind: kinds[e.Kind], Tick: e.Last, At: e.At, Text: e.Text(), Since: e.Since, Advice: e.Advice(), Flags: e.Remedy.Flags()}
 }
 
-func ignoredError(e control.IgnoredError) Notice {
-	n := Notice{
-		Kind: IgnoredError, Tick: e.Tick, At: e.At, Flags: rerunFlags(e.Tick),
-		Text:   fmt.Sprintf("tick %s completed, but its handler ignored an error of its loop: %s", formatTime(e.Tick), excerpt(e.Err)),
-		Advice: "Later pages did not run, unless the handler started the loop again, which repeats pages. To end a loop early on purpose, call Commit after it. Otherwise return the error. This rerun repeats the pages already written:",
+// MissedNotice describes missed ticks. Its command reruns the newest range that is not expected, or
+// else the newest range. It reports false if there are no ranges.
+func MissedNotice(ranges []MissedTicks) (_ Notice, found bool) {
+	if len(ranges) == 0 {
+		return Notice{}, false
 	}
-	if e.AfterCommit {
-		n.Text = fmt.Sprintf("tick %s completed, but its handler failed after Commit: %s", formatTime(e.Tick), excerpt(e.Err))
-		n.Advice = "Code after Commit is not retried, so move it before Commit. This rerun repeats the whole tick:"
-	}
-	return n
+	m := seriousFirst(ranges)[0]
+	n := Entry{Kind: KindMissed, Since: m.First, Last: m.Last, Missed: m, Remedy: m.remedy()}.Notice()
+	n.Text = MissedText(ranges)
+	return n, true
 }
 
 // Dropped describes the gap of a job with After, if its CatchUp limit may have caused that gap. The
@@ -135,7 +111,3 @@ func LoopState(cursor string) string {
 	}
 	return ""
 }
-
-func rerunFlags(tick time.Time) []string { return []string{"--tick", exactTime(tick), "--force"} }
-
-func exactTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

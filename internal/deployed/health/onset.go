@@ -3,6 +3,8 @@ package health
 import (
 	"cmp"
 	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // Onset returns the time and the tick of the newest evidence that the job is failing or overdue. An
@@ -10,10 +12,7 @@ import (
 func (r Report) Onset(now time.Time) (at, tick time.Time) {
 	s := r.Lock
 	if s.Chain == nil {
-		if run := cmp.Or(s.Prev, s.Run); r.Failure != "" && run != nil {
-			if s.Run != nil && Expired(s, now) {
-				run = s.Run
-			}
+		if run := r.failingRun(); r.Failure != "" {
 			at, tick = run.Started, run.Tick
 		}
 		return later(at, r.Overdue), later(tick, r.Overdue)
@@ -28,6 +27,14 @@ func (r Report) Onset(now time.Time) (at, tick time.Time) {
 		at = now
 	}
 	return at, s.Chain.Tick
+}
+
+// failingRun returns the newest run that has ended or crashed. It is zero if there is none.
+func (r Report) failingRun() control.Record {
+	if s := r.Lock; s.Run != nil && Expired(s, r.at) {
+		return *s.Run
+	}
+	return *cmp.Or(r.Lock.Prev, &control.Record{})
 }
 
 // Interventions returns when an operator last resumed the job, and when one last skipped work or

@@ -103,7 +103,10 @@ func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record
 		// Mark the job as disabled. If it reappears, the ticks during its absence then do not count
 		// as missed.
 		if r.State == alert.Disappeared {
-			if err := o.History.Watch(ctx, r.Job.Name, history.Watched{Rhythm: overdue.Disabled}); err != nil {
+			off := func(w history.Watched) history.Watched {
+				return history.Watched{Rhythm: overdue.Disabled, Tracked: w.Tracked}
+			}
+			if _, err := o.History.UpdateWatched(ctx, r.Job.Name, off); err != nil {
 				return err
 			}
 		}

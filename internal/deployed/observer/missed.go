@@ -11,38 +11,38 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/records"
 )
 
-// recordMissed updates a job's missed ticks with an event. A healthy tick costs one read of the
-// monitoring state, and no request for the lock.
-func (o *Observer) recordMissed(ctx context.Context, d events.Detail) error {
+// recordEvidence updates a job's ledger with an event. A healthy tick costs one read of the monitoring
+// state, and no request for the lock.
+func (o *Observer) recordEvidence(ctx context.Context, d events.Detail) (err error) {
 	e, relevant := health.EvidenceOf(d)
-	if _, stackOnly := o.Jobs.(*stackJobs); stackOnly || !relevant { // the jobs of a stack catch up
+	if !relevant {
 		return nil
 	}
-	w, err := o.History.Watched(ctx, e.Job)
-	if err != nil || w.Tracked.IsZero() {
-		return err
-	}
-	now := time.Now()
-	var records *health.Records
-	if queries := e.Queries(w, now); queries != nil {
-		if records, err = o.readRecords(ctx, e.Job, queries); err != nil {
+	var w history.Watched
+	if _, stackOnly := o.Jobs.(*stackJobs); !stackOnly { // the jobs of a stack catch up
+		if w, err = o.History.Watched(ctx, e.Job); err != nil {
 			return err
 		}
-	} else if !e.Changes(w) {
+	}
+	now := time.Now()
+	if !e.Matters(w, now) {
 		return nil
 	}
-	return o.History.UpdateMissed(ctx, e.Job, func(record string) string { return e.Apply(record, w, records, now) })
-}
-
-func (o *Observer) readRecords(ctx context.Context, job string, queries []history.Query) (*health.Records, error) {
-	lock, err := o.controls.Look(ctx, job)
-	if err != nil && isOutage(err) {
-		return nil, err
+	stored, err := o.Records.Ledger(ctx, e.Job, !w.Tracked.IsZero())
+	if err != nil {
+		return err
 	}
-	entries, err := o.readHistory(ctx, job, queries)
-	return &health.Records{Lock: lock, History: entries}, err
+	var found health.Records
+	if found.Lock, err = o.controls.Look(ctx, e.Job); err != nil && isOutage(err) {
+		return err
+	}
+	if found.History, err = o.readHistory(ctx, e.Job, e.Queries(stored, w, now)); err != nil {
+		return err
+	}
+	return o.Records.UpdateLedger(ctx, e.Job, stored, func(l health.Ledger) health.Ledger { return e.Apply(l, w, found, now) })
 }
 
 // readHistory returns the results of all queries. An invalid entry ends its query without an error,
@@ -60,18 +60,23 @@ func (o *Observer) readHistory(ctx context.Context, job string, queries []histor
 	return entries, nil
 }
 
-// withLostWork adds the job's missed ticks, or else its unreported gap, to the result of a full check.
+// withLostWork completes the result of a full check with the evidence of the job's unfinished work, and
+// with its unreported gap.
 func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w history.Watched) polledJob {
-	name := p.job.Spec.Name
-	_, alerts := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
 	p.Full = c.full
+	if !c.full || p.err != nil {
+		return p
+	}
+	name := p.job.Spec.Name
+	var evidence records.Evidence
+	evidence, p.err = o.Records.ReadForCheck(ctx, name, p.Report)
+	p.Report, p.MissedUnread = evidence.AddTo(p.Report), p.err
+	_, alerts := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
 	switch queries := health.GapQueries(p.Lock, p.at); {
-	case !c.full || !alerts || p.err != nil || p.Paused:
+	case p.err != nil:
 	case p.TracksMissed():
-		var record string
-		record, p.err = o.History.Missed(ctx, name)
-		p.Report = p.WithMissed(record, p.at)
-	case queries != nil && p.job.Spec.After == "" && c.known[name].AwaitsGap(p.Observation, p.at):
+		p.err = o.recordCheck(ctx, p, evidence.Ledger)
+	case alerts && !p.Paused && queries != nil && p.job.Spec.After == "" && c.known[name].AwaitsGap(p.Observation, p.at):
 		var entries []history.Entry
 		entries, p.err = o.readHistory(ctx, name, queries)
 		if n, found := health.GapNotice(p.Lock, w, entries); found && p.err == nil {
@@ -79,6 +84,16 @@ func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w hi
 		}
 	}
 	return p
+}
+
+// recordCheck adds the ticks that have used up their time to the job's ledger.
+func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.Ledger) error {
+	name := p.job.Spec.Name
+	entries, err := o.readHistory(ctx, name, p.CheckQueries())
+	if err != nil {
+		return err
+	}
+	return o.Records.UpdateLedger(ctx, name, stored, func(l health.Ledger) health.Ledger { return p.Checked(l, entries) })
 }
 
 // logGap raises a job's own alarm if a completed tick has left a gap that no operator caused. The

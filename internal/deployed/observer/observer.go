@@ -25,6 +25,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
+	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/overdue"
@@ -54,6 +55,7 @@ type Invoker interface {
 type Config struct {
 	Locks   *lockkit.LockTable
 	History *history.Store
+	Records *records.Store
 	Jobs    Jobs
 	Invoker Invoker
 	Alerts  Alerts
@@ -79,12 +81,15 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 	table, name := app.Locks.Table(), getenv("AWS_LAMBDA_FUNCTION_NAME")
 	config := history.Config{Table: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey, TTLAttribute: app.Locks.TTLAttribute()}
 	store, err := history.New(client, config)
+	evidence, _ := records.New(client, config) // it has the same error
 	items := ownitems.Table{Client: client, Name: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey}
 	o := NewFromConfig(Config{
-		app.Locks, store, &stackJobs{app: app, path: getenv(describe.Manifest), observer: name},
-		lambdaInvoker{lambda.NewFromConfig(app.AWS), app.Logger},
-		alarms{},
-		overdue.WorkEvery, app.Logger,
+		Locks: app.Locks, History: store, Records: evidence,
+		Jobs:    &stackJobs{app: app, path: getenv(describe.Manifest), observer: name},
+		Invoker: lambdaInvoker{lambda.NewFromConfig(app.AWS), app.Logger},
+		Alerts:  alarms{},
+		Period:  overdue.WorkEvery,
+		Logger:  app.Logger,
 	})
 	if getenv(installation.LayerVariable) != "" {
 		o.Jobs = newInstallationJobs(o.Jobs, app, items, name, getenv(installation.TagVariable) != "")
@@ -133,7 +138,7 @@ func (o *Observer) Handle(ctx context.Context, input json.RawMessage) error {
 // runs even if the other fails.
 func (o *Observer) OnEvent(ctx context.Context, e events.Envelope) error {
 	o.Alerts.onEvent(ctx, o, e.Detail)
-	return errors.Join(o.wake(ctx, e.Detail), o.record(ctx, e), o.recordControl(ctx, e.Detail), o.recordMissed(ctx, e.Detail))
+	return errors.Join(o.wake(ctx, e.Detail), o.record(ctx, e), o.recordControl(ctx, e.Detail), o.recordEvidence(ctx, e.Detail))
 }
 
 // record stores an event from the bus.

@@ -237,8 +237,11 @@ func (p *Playground) showMonitoring(ctx context.Context, jobs []catalog.Job) {
 		if err == nil && j.NeedsDelivered() {
 			m.Delivered, err = p.history.Delivered(ctx, j.Spec.Name, time.Time{})
 		}
-		if err == nil && !watched.Tracked.IsZero() {
-			m.Missed, err = p.history.Missed(ctx, j.Spec.Name)
+		if err == nil {
+			m.Evidence.Ledger, err = p.records.Ledger(ctx, j.Spec.Name, !watched.Tracked.IsZero())
+		}
+		if err == nil {
+			m.Evidence.Closures, err = p.records.Closures(ctx, j.Spec.Name)
 		}
 		if err == nil { // the observer reports an error of the table, and the next check tries again
 			p.Board.SetMonitoring(m)
@@ -295,7 +298,7 @@ func (p *Playground) newStack(omit func(*deployedJob) bool) *localStack {
 	}
 	store := alert.Store{Table: ownitems.Table{Client: p.Client, Name: p.Locks, PartitionKey: partitionKey, SortKey: sortKey}, Scope: stack}
 	s.Observer = observer.NewFromConfig(observer.Config{
-		Locks: p.lockTable, History: p.history, Jobs: s, Invoker: s, Alerts: observer.Messages{Store: store, Publisher: s},
+		Locks: p.lockTable, History: p.history, Records: p.records, Jobs: s, Invoker: s, Alerts: observer.Messages{Store: store, Publisher: s},
 		Period: p.options.ObserverPeriod, Logger: slog.New(slog.DiscardHandler),
 	})
 	return s

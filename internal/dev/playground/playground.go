@@ -21,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
@@ -103,6 +104,7 @@ type Playground struct {
 	saved    *state.Store // nil if tables are not saved
 	controls *control.Controls
 	history  *history.Store
+	records  *records.Store
 	dates    dateLocks
 	tokens   sync.Map // the last observed token, by job
 	held     heldRequests
@@ -206,7 +208,11 @@ func (p *Playground) open(ctx context.Context) (err error) {
 	if err := p.dates.open(p.Client, p.Locks); err != nil {
 		return err
 	}
-	if p.history, err = history.New(p.Client, history.Config{Table: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute, Retention: p.retention()}); err != nil {
+	table := history.Config{Table: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute, Retention: p.retention()}
+	if p.history, err = history.New(p.Client, table); err == nil {
+		p.records, err = records.New(p.Client, table)
+	}
+	if err != nil {
 		return err
 	}
 	if err := p.releaseDeadLocks(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
@@ -26,7 +27,7 @@ type Monitoring struct {
 	Job       catalog.Job
 	Watched   history.Watched
 	Delivered time.Time
-	Missed    string // see [history.Store.Missed]
+	Evidence  records.Evidence
 }
 
 // SetMonitoring records a job's monitoring state. It takes effect at the next [Board.SetLock].
@@ -44,7 +45,7 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 			spec.Schedule = ""
 		}
 	}
-	j.report = health.Assess(m.Job, s, m.Watched, m.Delivered, now).WithMissed(m.Missed, now)
+	j.report = m.Evidence.AddTo(health.Assess(m.Job, s, m.Watched, m.Delivered, now))
 	r := j.report.WithUpstream(b.report, now)
 	j.Paused, j.Chain, j.Waiting = nil, chainOf(r, now), ""
 	if r.Waiting != nil {

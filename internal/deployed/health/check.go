@@ -1,0 +1,92 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// This file records what a full check sees. The evidence then no longer depends on the job's schedule,
+// on the length of its history, or on the event of the completion that passes it.
+
+// CheckQueries returns the history that [Report.Checked] needs. It returns nil unless a tick has used
+// up its time since the last check. Call [Report.WithLedger] first.
+func (r Report) CheckQueries() []history.Query {
+	ticks := r.unrecorded(&r.ledger)
+	if len(ticks) == 0 {
+		return nil
+	}
+	from := ticks[0].due.Add(-time.Minute)
+	if r.Disabled || r.watched.Changed.After(r.Done) { // earlier ticks can have failed under another schedule
+		from = later(r.Done, r.at.Add(-MissedRetention))
+	}
+	return intervalQueries(from, time.Time{}, r.Done.IsZero())
+}
+
+// unrecorded returns the ticks that have used up their time, and are newer than all recorded ticks. The
+// ticks of a current pause are left for later, because the lock item shows that pause.
+func (r Report) unrecorded(l *ledger) tickList {
+	if !r.TracksMissed() {
+		return nil
+	}
+	ticks := r.outstanding(l.times)
+	if m, found := r.failedTick(l.times); found && ticks.find(r.failingRun().Tick) < 0 && !m.due.After(r.outOfTime()) {
+		ticks = ticks.with(m)
+	}
+	return slices.DeleteFunc(ticks, func(m missedTick) bool {
+		recorded := len(l.ticks) > 0 && !m.due.After(l.ticks[len(l.ticks)-1].due.Add(m.times.early()))
+		return recorded || (r.Paused && m.cause == CausePaused)
+	})
+}
+
+// Checked returns the ledger after a full check. The entries are the results of [Report.CheckQueries].
+func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
+	if !settingsUnknown(r.job) {
+		stored.Record = withRule(stored.Record, r.job.HasRule())
+	}
+	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
+	l.settle(r.Lock, r.Done, r.at)
+	if ticks := r.unrecorded(&l); len(ticks) > 0 {
+		// The history shows when a pause began, so forget the guess that it explains all earlier ticks.
+		ticks = slices.DeleteFunc(ticks, func(m missedTick) bool { return m.times.fingerprint == "" })
+		for i, m := range ticks {
+			if m.cause == CausePaused {
+				ticks[i].cause = ""
+			}
+		}
+		span := interval{since: r.Done, end: r.outOfTime(), times: l.times, watched: r.watched, now: r.at}
+		l.add(span.explain(ticks, Records{Lock: r.Lock, History: entries}))
+	}
+	unconfirmed := func(m missedTick) bool { return m.cause == "" && m.due.UnixMilli() > l.Checked }
+	if !r.Disabled && !settingsUnknown(r.job) && slices.ContainsFunc(l.ticks, unconfirmed) {
+		l.Checked = r.at.UnixMilli()
+	}
+	return l.encode(r.at)
+}
+
+func withRule(record string, rule bool) string {
+	l := decodeLedger(record)
+	l.Rule = &rule
+	return marshal(l)
+}
+
+// settle applies what the lock item shows before the observer has received its events. It reports
+// whether a completion has passed ticks, whose own events may still be in flight.
+func (l *ledger) settle(s control.State, done, now time.Time) (awaitsEvent bool) {
+	if i := l.ticks.find(done); i >= 0 && l.ticks[i].passed.IsZero() {
+		l.ticks = l.ticks.withoutDelivered(done)
+	}
+	if run := s.Prev; run != nil && rerunCompleted(s, run.Tick, time.Time{}) {
+		l.ticks = l.ticks.withoutDelivered(run.Tick)
+	}
+	if g := s.Gap; g != nil && !g.From.IsZero() && !g.To.Before(s.Tick) { // an operator has skipped them, so they are a gap
+		l.ticks = slices.DeleteFunc(l.ticks, func(m missedTick) bool {
+			return m.passed.IsZero() && m.due.After(g.From) && !m.due.After(g.To)
+		})
+	}
+	awaitsEvent = slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
+	l.pass(done, now)
+	return awaitsEvent
+}

@@ -1,0 +1,113 @@
+package health
+
+import (
+	"errors"
+	"slices"
+	"time"
+)
+
+// A Closure is an operator's statement that some work needs no run. Its JSON is stored, so fields may
+// be added but never changed.
+type Closure struct {
+	// First and Last are the closed ticks, inclusive. Each stands for its whole minute, because a rule
+	// fires at any second.
+	First time.Time `json:"first,omitzero"`
+	Last  time.Time `json:"last,omitzero"`
+	// Trigger is set instead of the ticks to close the incident of a trigger that is off, deleted or bypassed.
+	Trigger bool      `json:"trigger,omitempty"`
+	At      time.Time `json:"at"` // later evidence is not hidden
+	By      string    `json:"by,omitempty"`
+	Reason  string    `json:"reason,omitempty"`
+}
+
+// Closures holds a job's closures, oldest first.
+type Closures []Closure
+
+// Trigger returns the newest closure of a trigger's incident.
+func (all Closures) Trigger() (_ Closure, found bool) {
+	for _, c := range slices.Backward(all) {
+		if c.Trigger {
+			return c, true
+		}
+	}
+	return Closure{}, false
+}
+
+// Of returns the newest closure that names a tick.
+func (all Closures) Of(tick time.Time) (_ Closure, found bool) {
+	for _, c := range slices.Backward(all) {
+		if c.names(tick) {
+			return c, true
+		}
+	}
+	return Closure{}, false
+}
+
+func (c Closure) names(tick time.Time) bool {
+	return !c.Trigger && !tick.Before(c.First.Truncate(time.Minute)) && !tick.After(c.end())
+}
+
+// end returns the newest closed tick. A tick that was not yet due cannot be closed.
+func (c Closure) end() time.Time {
+	if end := c.Last.Truncate(time.Minute).Add(time.Minute - time.Millisecond); end.Before(c.At) {
+		return end
+	}
+	return c.At
+}
+
+// hide reports whether one closure names all ticks of an entry, and is newer than its evidence. Missed
+// ticks are closed individually, before they form entries.
+func (all Closures) hide(e Entry) bool {
+	return slices.ContainsFunc(all, func(c Closure) bool { return c.names(e.First) && c.names(e.Last) && !e.At.After(c.At) })
+}
+
+// WithClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
+// Call it after [Report.WithLedger].
+func (r Report) WithClosures(all Closures) Report {
+	r.Closures = all
+	var ended *Closure
+	byRun := r.Failure != "" && r.job.Problem == "" && r.Lock.Chain == nil && !r.Lock.Rests
+	if run := r.failingRun(); byRun && r.closable(run.Tick) {
+		if c, found := all.Of(run.Tick); found && !run.Started.After(c.At) {
+			r.Failure, ended = "", &c
+		}
+	}
+	for r.closable(r.Overdue) {
+		c, found := all.Of(r.Overdue)
+		if !found {
+			break
+		}
+		r, ended = r.overdueAfter(c.end()), &c
+	}
+	if r.Failure == "" && r.Overdue.IsZero() && ended != nil {
+		r.Closed = ended
+	}
+	return r.withRanges()
+}
+
+// closable reports whether a closure can end the problem of a tick. A job that catches up would still
+// process a tick that is not completed.
+func (r Report) closable(tick time.Time) bool {
+	return !tick.IsZero() && !r.job.Tickless && (!r.job.CatchesUp() || !tick.After(r.Lock.Tick))
+}
+
+// The errors of [Report.CheckClose].
+var (
+	ErrNothingToClose = errors.New("no unfinished work is listed for these ticks")
+	ErrUseSkip        = errors.New("the job catches up, so its next run would still process a tick that is not completed")
+)
+
+// CheckClose returns an error unless a closure of the ticks from first to last would remove some of
+// the job's unfinished work. A gap, or work left in several ticks, can be closed only as a whole.
+func (r Report) CheckClose(first, last time.Time) error {
+	c := Closure{First: first, Last: last, At: r.at}
+	if r.job.CatchesUp() && last.Truncate(time.Minute).After(r.Done) {
+		return ErrUseSkip
+	}
+	closed := r.WithClosures(append(slices.Clip(r.Closures), c))
+	same := func(a, b Entry) bool { return a.Kind == b.Kind && a.Count == b.Count && a.First.Equal(b.First) }
+	if closed.Failure == r.Failure && slices.EqualFunc(r.Unfinished().All(), closed.Unfinished().All(), same) {
+		return ErrNothingToClose
+	}
+	return nil
+}

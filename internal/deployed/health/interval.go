@@ -1,0 +1,183 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Records is what the observer reads to explain an interval.
+type Records struct {
+	Lock    control.State
+	History []history.Entry
+}
+
+// An interval is a period (since, end] in which the lock item completed no tick.
+type interval struct {
+	since, end time.Time // since is zero if the lock item had no completed tick
+	times      *timetable
+	watched    history.Watched
+	now        time.Time
+}
+
+// intervalQueries returns both ends of a period's history. The checks have explained the ticks between
+// them. Without a completed tick, the period can include those of a deleted lock item, so only its end counts.
+func intervalQueries(from, to time.Time, first bool) []history.Query {
+	queries := []history.Query{{From: from, To: to, Limit: 1000}}
+	if !first {
+		queries = append(queries, history.Query{From: from, To: to, Limit: 1000, OldestFirst: true})
+	}
+	return queries
+}
+
+// trackedSince returns the time after which a due time of the current schedule can be found missed
+// without a recorded run.
+func trackedSince(w history.Watched) time.Time { return later(w.Tracked, w.Changed) }
+
+// explain returns the interval's missed ticks with their causes, given its due times. It adds the ticks
+// whose runs failed under another schedule, and removes those that the history shows as completed.
+func (v interval) explain(ticks tickList, records Records) tickList {
+	var completed []time.Time
+	for _, entry := range records.History {
+		var cause string
+		var source events.Kind
+		switch d := entry.Detail.(type) {
+		case events.RunStarted:
+			cause, source = CauseFailed, d.TickSource
+		case events.RunEnded:
+			cause, source = causeOf(d.Outcome), d.TickSource
+			if completes(d) {
+				completed = append(completed, cmp.Or(d.RunsTick, d.Tick))
+			}
+		}
+		if cause != "" {
+			ticks = v.withRun(ticks, entry.Detail.About().Tick, cause, isScheduled(source))
+		}
+	}
+	if v.since.IsZero() {
+		ticks = v.withoutUnproven(ticks, completed)
+	}
+	from, to := pausedBetween(v.watched, records, v.now)
+	for i, m := range ticks {
+		if m.cause == "" && m.due.After(from.Add(-time.Minute)) && !m.due.After(to) {
+			ticks[i].cause = CausePaused
+		}
+	}
+	slices.SortFunc(completed, time.Time.Compare)
+	for _, tick := range slices.Compact(completed) {
+		ticks = ticks.withoutDelivered(tick)
+	}
+	return ticks
+}
+
+// withRun applies a run that did not complete its tick.
+func (v interval) withRun(ticks tickList, tick time.Time, cause string, scheduled bool) tickList {
+	rank := func(cause string) int {
+		return slices.Index([]string{"", CauseSkipped, CauseFailed, CausePaused}, cause)
+	}
+	if i := ticks.find(v.onTime(tick)); i >= 0 {
+		if rank(cause) > rank(ticks[i].cause) {
+			ticks[i].cause = cause
+		}
+		return ticks
+	}
+	m := v.times.locate(v.onTime(tick))
+	inside := m.due.After(v.since.Add(m.times.early())) && !tick.After(v.end)
+	if cause != CauseFailed || !scheduled || !inside || ticks.index(m) >= 0 {
+		return ticks
+	}
+	m.cause = cause
+	return slices.Insert(ticks, ticks.search(m.due)+1, m)
+}
+
+// withoutUnproven removes the ticks for which only absent evidence speaks, if the lock item had no
+// completed tick. Before its first recorded run, the function may have run without the lock. After a
+// recorded completion, the item was deleted, and the events of later completions may be lost.
+func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickList {
+	var deleted time.Time
+	for _, tick := range completed {
+		if tick.Before(v.end) {
+			deleted = later(deleted, tick)
+		}
+	}
+	if !deleted.IsZero() {
+		return slices.DeleteFunc(ticks, func(m missedTick) bool { return m.cause == "" || m.due.Before(deleted) })
+	}
+	return ticks[max(slices.IndexFunc(ticks, func(m missedTick) bool { return m.cause != "" }), 0):]
+}
+
+// onTime moves a rule's tick back if it has slipped into the next minute, which can have its own due
+// time. It assumes that the rule fires within 30 seconds of where it fired for since.
+func (v interval) onTime(tick time.Time) time.Time {
+	t, earlier := v.times, tick.Add(-time.Minute)
+	if !t.rule || t.every > 0 || v.since.IsZero() {
+		return tick
+	}
+	if usual := v.since.Sub(t.Last(v.since)); tick.Sub(t.Last(earlier)) < min(usual+30*time.Second, lateRule) {
+		return earlier
+	}
+	return tick
+}
+
+func causeOf(outcome string) string {
+	switch o := singleton.Outcome(outcome); {
+	case o.Err():
+		return CauseFailed
+	case o == singleton.Paused:
+		return CausePaused
+	case o == singleton.Skipped, o == singleton.Superseded:
+		return CauseSkipped
+	}
+	return ""
+}
+
+// pausedBetween returns a period that includes the pauses of an interval. A bound is zero if nothing
+// shows it.
+func pausedBetween(w history.Watched, records Records, now time.Time) (from, to time.Time) {
+	began := func(at time.Time) {
+		if from.IsZero() || at.Before(from) {
+			from = at
+		}
+	}
+	if to = pauseEnd(w); w.Rests {
+		to = now
+	}
+	if p := records.Lock.Paused; p != nil && !records.Lock.Rests { // the pause has expired
+		began(p.At)
+		to = later(to, p.Until)
+	}
+	for _, entry := range records.History {
+		switch d := entry.Detail.(type) {
+		case events.RunEnded:
+			if !d.PausedAt.IsZero() {
+				began(d.PausedAt)
+				to = later(to, d.At)
+			}
+		case events.ControlChanged:
+			switch d.Control {
+			case events.ControlPause:
+				began(d.At)
+			case events.ControlResume:
+				to = later(to, d.At)
+			default:
+			}
+		}
+	}
+	if from.After(to) { // the end of that pause is not recorded
+		to = now
+	}
+	return from, to
+}
+
+// pauseEnd returns when the latest pause under the current schedule ended, or zero.
+func pauseEnd(w history.Watched) time.Time {
+	if w.Rests || !w.Since.After(w.Changed) {
+		return time.Time{}
+	}
+	return w.Since
+}

@@ -1,0 +1,243 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// MaxEntries is the maximum length of a [List].
+const MaxEntries = 20
+
+// List is a job's unfinished work. No two of its remedies do the same work.
+type List struct {
+	// Entries starts with those that affect the job's health. Then they are ordered by kind, and
+	// newest first.
+	Entries []Entry
+	// Incomplete reports that the job may have more unfinished work, because a limit was reached or a
+	// record could not be read.
+	Incomplete bool
+
+	omitted []Entry
+}
+
+// Empty reports whether the job is known to have no unfinished work.
+func (l List) Empty() bool { return len(l.Entries) == 0 && !l.Incomplete }
+
+// All returns the entries, including those beyond [MaxEntries].
+func (l List) All() []Entry { return slices.Concat(l.Entries, l.omitted) }
+
+// Passed returns the list without its open entries.
+func (l List) Passed() List {
+	return bounded(slices.DeleteFunc(l.All(), func(e Entry) bool { return e.Open }), l.Incomplete)
+}
+
+// Of returns the entries that include a tick. Missed ticks and skipped items are reduced to that tick.
+func (l List) Of(tick time.Time) List {
+	var entries []Entry
+	for _, e := range l.All() {
+		if e.Includes(tick) {
+			entries = append(entries, e.only(tick))
+		}
+	}
+	return bounded(entries, false)
+}
+
+// only reduces an entry to one of its ticks, if that tick has a separate remedy.
+func (e Entry) only(tick time.Time) Entry {
+	switch {
+	case e.Count <= 1:
+		return e
+	case e.Kind == KindMissed:
+		e.Missed = e.Missed.Only(tick)
+		tick = e.Missed.First
+	case e.Kind == KindSkippedItems:
+		e.Items = itemsOf(e.Items, tick)
+	default:
+		return e
+	}
+	e.First, e.Last, e.Count = tick, tick, 1
+	e.Remedy.First, e.Remedy.Last = tick, tick
+	if e.Remedy.Action == ForceRange {
+		e.Remedy.Action = ForceTick
+	}
+	return e
+}
+
+func bounded(entries []Entry, incomplete bool) List {
+	n := min(len(entries), MaxEntries)
+	return List{Entries: entries[:n:n], omitted: entries[n:], Incomplete: incomplete || n < len(entries)}
+}
+
+// Unfinished lists the job's unfinished work. Every report presents this list, and [Report.Level]
+// depends on it. A result of [Assess] knows only the lock item; package records adds the other evidence.
+func (r Report) Unfinished() List {
+	entries := slices.Concat(r.missedEntries(), r.workLeftEntries(), r.gapEntries(), r.ignoredEntries())
+	entries = slices.DeleteFunc(entries, r.Closures.hide)
+	entries = append(entries, r.skipEntries(entries)...)
+	if e, found := r.unfinishedEntry(entries); found {
+		entries = append(entries, e)
+	}
+	slices.SortStableFunc(entries, func(a, b Entry) int {
+		return cmp.Or(cmp.Compare(a.Level, b.Level), cmp.Compare(a.Kind, b.Kind), b.Last.Compare(a.Last))
+	})
+	shareRemedies(entries)
+	for i, e := range entries {
+		entries[i] = r.withCircumstances(e)
+	}
+	return bounded(entries, r.MissedUnread != nil || r.ledger.dropped(r.at))
+}
+
+// withCircumstances applies the rules that are the same for every kind of entry.
+func (r Report) withCircumstances(e Entry) Entry {
+	e.Closable = r.closable(e.Last)
+	if e.Open && e.Count == 1 && r.ranUnrecorded(e) {
+		e.Ran, e.Remedy = true, Remedy{}
+	}
+	if r.Paused && e.Remedy.Action != NoAction {
+		e.Remedy.Needs = append(slices.Clip(e.Remedy.Needs), EndPause)
+	}
+	return e
+}
+
+// ranUnrecorded reports whether an event shows a completion of the entry's tick that the lock item lacks.
+func (r Report) ranUnrecorded(e Entry) bool {
+	matches := func(tick time.Time) bool { return tick.After(r.Lock.Tick) && e.Includes(tick) }
+	return matches(r.past.completed) || slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return matches(fromMilli(ms)) })
+}
+
+// shareRemedies removes each remedy whose work another remedy does. Of two equal remedies, the first stays.
+func shareRemedies(entries []Entry) {
+	for i, e := range slices.Backward(entries) {
+		for j, other := range entries {
+			if j != i && other.does(e) {
+				entries[i].Remedy = Remedy{}
+			}
+		}
+	}
+}
+
+// unfinishedEntry returns the entry for the job's current problem, unless another entry has its tick.
+func (r Report) unfinishedEntry(others []Entry) (_ Entry, found bool) {
+	at, tick := r.Onset(r.at)
+	hasRun := r.Failure != "" && r.Failure != r.job.Problem
+	if r.Overdue.IsZero() && !hasRun {
+		return Entry{}, false
+	}
+	if r.job.Tickless {
+		tick = time.Time{}
+	}
+	if slices.ContainsFunc(others, func(e Entry) bool { return e.Open || e.Includes(tick) }) {
+		return Entry{}, false
+	}
+	e := Entry{Kind: KindUnfinished, First: tick, Last: tick, Count: 1, At: at, Open: true, Level: Failing, Problem: cmp.Or(r.Cause, r.Failure)}
+	if !r.Overdue.IsZero() {
+		e.Level = Overdue
+	}
+	e.Remedy = r.unfinishedRemedy(tick)
+	return e, true
+}
+
+func (r Report) unfinishedRemedy(tick time.Time) Remedy {
+	s := r.Lock
+	remedy := Remedy{Action: RunTick, First: tick, Last: tick}
+	switch {
+	case r.Waiting != nil, Continues(s, r.at):
+		return Remedy{}
+	case s.Chain != nil:
+		remedy.Action = ResumeTick
+	case tick.IsZero() || tick.After(s.Tick):
+	case s.Rerun != nil && s.Rerun.Tick.Equal(tick) && itemloop.IsRetry(s.Rerun.ID):
+		remedy.Action = RetrySkipped
+	default:
+		remedy = forceTick(tick)
+	}
+	if r.Failure != "" {
+		remedy.Needs = []Prerequisite{FixCause}
+	} else if r.job.Adopted() && s.Chain == nil {
+		remedy.Needs = []Prerequisite{CheckLog}
+	}
+	return remedy
+}
+
+func (r Report) missedEntries() (entries []Entry) {
+	for i, m := range r.missedRanges {
+		e := Entry{Kind: KindMissed, First: m.First, Last: m.Last, Count: m.Count, Open: m.passed.IsZero(), Level: Missed, Missed: m}
+		if m.Expected {
+			e.Level = Healthy
+		}
+		e.Remedy = m.remedy()
+		// Without force, the command does nothing if Lambda's retry or another operator was faster. An
+		// older tick needs force, because a newer one can complete first.
+		if e.Open && m.Count == 1 && i == len(r.missedRanges)-1 {
+			e.Remedy.Action = RunTick
+			if tick := LastRun(r.Lock).Tick; m.Includes(tick) {
+				e.Remedy.First, e.Remedy.Last = tick, tick
+			}
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+func (r Report) workLeftEntries() (entries []Entry) {
+	for _, u := range r.Lock.Undone {
+		e := workLeftEntry(u)
+		if u.Ticks > 1 {
+			e.First = r.firstDue(u.Since, u.Tick)
+		}
+		if u.Skipped && u.Cursor == "" { // a later skip has displaced this gap from its attribute
+			e.Kind, e.First, e.Count = KindGap, r.firstDue(u.Since, u.Tick), 0
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+func workLeftEntry(u control.Undone) Entry {
+	e := Entry{Kind: KindWorkLeft, First: u.Tick, Last: u.Tick, Count: u.Ticks, Since: u.Since, At: u.At, Level: Incomplete, Undone: u}
+	e.Remedy = forceTick(u.Tick, FixCause)
+	e.Remedy.Repeats = !u.Resumes
+	if u.Skipped {
+		e.Level = Healthy
+	}
+	if u.Cursor == "" { // the entry has absorbed older ones, and a backfill may have shortened it
+		e.Remedy.Action, e.Remedy.First = ForceRange, time.Time{}
+		if !u.Since.IsZero() {
+			e.Remedy.First = u.Since.Truncate(time.Second).Add(time.Second)
+		}
+	}
+	return e
+}
+
+func (r Report) ignoredEntries() (entries []Entry) {
+	if i := r.Lock.Ignored; i != nil {
+		entries = append(entries, ignoredEntry(*i))
+	}
+	if i := r.past.ignored; i != nil && !slices.ContainsFunc(entries, func(e Entry) bool { return e.Includes(i.Tick) }) {
+		e := ignoredEntry(*i)
+		e.Level = Healthy // status does not read the history
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+func ignoredEntry(i control.IgnoredError) Entry {
+	return Entry{Kind: KindIgnoredError, First: i.Tick, Last: i.Tick, Count: 1, At: i.At, Level: Incomplete, Ignored: i, Remedy: forceTick(i.Tick, FixCause)}
+}
+
+// firstDue returns the first due time in (since, last]. It returns last if there is none, or if it
+// is unknown.
+func (r Report) firstDue(since, last time.Time) time.Time {
+	if r.times == nil || since.Unix() <= 1 { // see [control.Controls.Skip]
+		return last
+	}
+	after := since.Add(time.Second)
+	if due := r.times.Schedule.From(since).Next(after); !due.IsZero() && last.Sub(due) >= time.Minute {
+		return due
+	}
+	return last
+}

@@ -1,0 +1,108 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// pastRuns is what one tick's history shows, although the lock item may have forgotten it.
+type pastRuns struct {
+	ignored *control.IgnoredError
+	skipped []events.SkippedItem
+	// completed is the tick if a run completed it, and at is when the latest such run ended.
+	completed, at time.Time
+}
+
+// WithRuns adds the unfinished work that the history of one tick shows. The lock item keeps only the
+// newest ignored error, and skipped items for a day. The added entries do not affect the job's health.
+func (r Report) WithRuns(entries []history.Entry) Report {
+	r.past = pastRuns{}
+	for _, run := range endedRuns(entries) {
+		completed := run.Outcome == string(singleton.Completed)
+		if completed && run.Forced {
+			r.past = pastRuns{}
+		}
+		if ignored, found := ignoredIn(run); found {
+			r.past.ignored = &ignored
+		}
+		if completed {
+			r.past.completed, r.past.at = cmp.Or(run.RunsTick, run.Tick), run.At
+			r.past.skipped = itemsOf(run.Skipped, r.past.completed)
+		}
+	}
+	// The history can lag behind a rerun, whose result the lock item already has.
+	if i := r.past.ignored; i != nil && (i.Tick.After(r.Lock.Tick) || rerunCompleted(r.Lock, i.Tick, r.past.at)) {
+		r.past.ignored = nil
+	}
+	if items := r.past.skipped; len(items) > 0 && rerunCompleted(r.Lock, items[0].Tick, r.past.at) {
+		r.past.skipped = nil
+	}
+	return r
+}
+
+// ignoredIn returns the error that did not keep a run from finishing its work. The events of all
+// releases report an ignored error of a loop only in these warnings.
+func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
+	i := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
+	if _, i.Err, found = strings.Cut(run.Warning, "the handler returned success, but its loop had failed: "); found {
+		return i, true
+	}
+	i.AfterCommit = true
+	for _, warning := range []string{"the handler failed after its Commit: ", "the handler ignored an error after its Commit: "} {
+		if _, i.Err, found = strings.Cut(run.Warning, warning); found {
+			return i, true
+		}
+	}
+	i.Err = run.Error
+	return i, run.Committed && run.Error != "" && run.Outcome == string(singleton.Completed)
+}
+
+// endedRuns returns the runs that have ended, oldest first.
+func endedRuns(entries []history.Entry) (runs []events.RunEnded) {
+	for _, e := range entries {
+		if run, is := e.Detail.(events.RunEnded); is {
+			runs = append(runs, run)
+		}
+	}
+	slices.SortStableFunc(runs, func(a, b events.RunEnded) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Token, b.Token)) })
+	return runs
+}
+
+// CompletionQuery returns the history that [Report.WithCompletions] needs. It reports false unless the
+// job seems overdue although its lock item has no completed tick, as after that item was deleted.
+func (r Report) CompletionQuery() (_ history.Query, needed bool) {
+	return history.Query{Limit: 100}, !r.Overdue.IsZero() && r.Done.IsZero() && r.Lock.Chain == nil
+}
+
+// WithCompletions counts the job's ticks from the newest completion in the history.
+func (r Report) WithCompletions(entries []history.Entry) Report {
+	for _, run := range endedRuns(entries) {
+		if !completes(run) {
+			continue
+		}
+		r.Done = later(r.Done, cmp.Or(run.RunsTick, run.Tick, run.Began))
+	}
+	return r.overdueAfter(r.watched.Since)
+}
+
+// overdueAfter decides again whether the job is overdue, ignoring the ticks up to a time.
+func (r Report) overdueAfter(since time.Time) Report {
+	watched := r.watched
+	watched.Since = later(watched.Since, since)
+	late, _ := missed(r.job, r.Done, watched, r.delivered, r.at)
+	if late.Equal(r.Overdue) {
+		return r
+	}
+	r.Overdue, r.Cause = late, ""
+	if !late.IsZero() {
+		r.Cause = cmp.Or(r.job.Problem, cause(r, r.at))
+	}
+	return r
+}

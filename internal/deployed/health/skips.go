@@ -1,0 +1,171 @@
+package health
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// skipsLifetime is how long the lock item keeps skipped items, if a later tick runs.
+const skipsLifetime = 24 * time.Hour
+
+// maxOverflows limits the overflows in a ledger.
+const maxOverflows = 5
+
+// An overflow counts the skipped items of a tick that did not fit in its list. Times are in Unix
+// milliseconds.
+type overflow struct {
+	Tick  int64 `json:"tick"`
+	At    int64 `json:"at"`
+	Count int   `json:"count"`
+}
+
+// skipEntries returns the entries for skipped items. Ticks that skipped the same keys share an entry,
+// unless one of the other entries includes them.
+func (r Report) skipEntries(others []Entry) (entries []Entry) {
+	groups := map[string]int{} // the index of an entry, by its keys
+	for _, e := range r.skipsByTick() {
+		if r.Closures.hide(e) {
+			continue
+		}
+		var keys []string
+		for _, item := range e.Items {
+			keys = append(keys, item.Key)
+		}
+		slices.Sort(keys)
+		group := strings.Join(keys, "\x00")
+		alone := e.Remedy.Action != RetrySkipped || slices.ContainsFunc(others, func(other Entry) bool { return other.Includes(e.Last) })
+		if i, found := groups[group]; found && !alone {
+			e.First, e.Count, e.Items = entries[i].First, entries[i].Count+1, slices.Concat(entries[i].Items, e.Items)
+			e.Level = min(e.Level, entries[i].Level)
+			entries[i] = e
+			continue
+		}
+		if !alone {
+			groups[group] = len(entries)
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+// skipsByTick returns an entry for each tick that has skipped items, oldest first.
+func (r Report) skipsByTick() []Entry {
+	byTick := map[int64]Entry{}
+	for _, item := range Skipped(r.Lock) {
+		e := byTick[item.Tick.UnixMilli()]
+		e.Last, e.Level, e.Items = item.Tick, Incomplete, append(e.Items, item)
+		byTick[item.Tick.UnixMilli()] = e
+	}
+	if items := r.past.skipped; len(items) > 0 {
+		if tick := items[0].Tick; len(byTick[tick.UnixMilli()].Items) == 0 {
+			byTick[tick.UnixMilli()] = Entry{Last: tick, At: r.past.at, Level: Healthy, Items: items} // status does not read the history
+		}
+	}
+	for _, o := range r.ledger.Overflows {
+		if e := byTick[o.Tick]; o.applies(r.Lock, r.at) {
+			e.Last, e.At, e.Level, e.Unrecorded = fromMilli(o.Tick), fromMilli(o.At), Incomplete, o.Count
+			byTick[o.Tick] = e
+		}
+	}
+	var entries []Entry
+	for _, tick := range slices.Sorted(maps.Keys(byTick)) {
+		entries = append(entries, r.completeSkips(byTick[tick]))
+	}
+	return entries
+}
+
+// completeSkips completes an entry that has only its tick and its evidence.
+func (r Report) completeSkips(e Entry) Entry {
+	e.Kind, e.First, e.Count = KindSkippedItems, e.Last, 1
+	e.Open = e.Last.After(r.Lock.Tick)
+	if run := LastRun(r.Lock); run.Tick.Equal(e.Last) {
+		e.At = later(e.At, run.Started)
+	}
+	e.At = later(e.At, r.ledger.skippedAgain(e.Last))
+	switch {
+	case e.Open, e.Last.IsZero(): // a later attempt may still handle the items
+	case e.Unrecorded > 0:
+		e.Remedy = forceTick(e.Last, FixCause)
+	default:
+		e.Remedy = Remedy{Action: RetrySkipped, First: e.Last, Last: e.Last, Needs: []Prerequisite{FixCause}}
+	}
+	return e
+}
+
+// applies reports whether the items are still unhandled, and have not expired.
+func (o overflow) applies(s control.State, now time.Time) bool {
+	tick, at := fromMilli(o.Tick), fromMilli(o.At)
+	if o.Count == 0 || (rerunCompleted(s, tick, at) && !retried(s, tick)) {
+		return false
+	}
+	return now.Sub(at) < skipsLifetime || s.Tick.Equal(tick) || len(itemsOf(s.Skipped, tick)) > 0
+}
+
+// rerunCompleted reports whether the job's last run started after a time and completed a tick. The
+// observer may not have received that run's event yet.
+func rerunCompleted(s control.State, tick, after time.Time) bool {
+	run := s.Prev
+	return run != nil && run.Outcome == string(singleton.Completed) && run.Tick.Sub(tick).Abs() < time.Second && run.Started.After(after)
+}
+
+// retried reports whether the latest rerun of a tick handled only skipped items.
+func retried(s control.State, tick time.Time) bool {
+	return s.Rerun != nil && s.Rerun.Tick.Equal(tick) && itemloop.IsRetry(s.Rerun.ID)
+}
+
+// recordSkips updates the overflow of a completed tick. A rerun that skips items always leaves an
+// overflow, even of zero items, because its time tells those items from the ones that a closure hides.
+func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Records) {
+	o := overflow{Tick: tick.UnixMilli(), At: run.At.UnixMilli()}
+	i := slices.IndexFunc(l.Overflows, func(old overflow) bool { return old.Tick == o.Tick })
+	switch {
+	case i >= 0 && l.Overflows[i].At >= o.At:
+		return
+	case i >= 0 && retried(records.Lock, tick):
+		o.Count = l.Overflows[i].Count
+	case len(run.Skipped) >= events.MaxSkipped:
+		o.Count = max(countSkips(run, records.History)-len(run.Skipped), 0)
+	}
+	if i >= 0 {
+		l.Overflows[i] = o
+	} else if o.Count > 0 || (run.Forced && len(run.Skipped) > 0) {
+		l.Overflows = append(l.Overflows, o)
+	}
+}
+
+// skippedAgain returns when the latest recorded run of a tick skipped items, or zero.
+func (l *ledger) skippedAgain(tick time.Time) time.Time {
+	for _, o := range l.Overflows {
+		if o.Tick == tick.UnixMilli() {
+			return fromMilli(o.At)
+		}
+	}
+	return time.Time{}
+}
+
+// countSkips returns how many items a run skipped, together with the runs that it continued.
+func countSkips(last events.RunEnded, entries []history.Entry) int {
+	count := last.Counts["items_skipped"]
+	for _, run := range slices.Backward(endedRuns(entries)) {
+		switch {
+		case run.RunID == last.RunID || run.At.After(last.At):
+		case run.Outcome == string(singleton.Completed):
+			return int(count)
+		default:
+			count += run.Counts["items_skipped"]
+		}
+	}
+	return int(count)
+}
+
+func itemsOf(items []events.SkippedItem, tick time.Time) []events.SkippedItem {
+	return slices.DeleteFunc(slices.Clone(items), func(item events.SkippedItem) bool { return !item.Tick.Equal(tick) })
+}

@@ -1,0 +1,64 @@
+package health
+
+import "time"
+
+// Flags returns the flags of the remedy's run command. It returns nil if the remedy needs none.
+func (r Remedy) Flags() []string {
+	switch r.Action {
+	case RunTick:
+		if r.Last.IsZero() {
+			return nil
+		}
+		return []string{"--tick", exactTime(r.Last)}
+	case ForceTick:
+		return rerunFlags(r.Last)
+	case ForceRange:
+		from := "FIRST_TICK" // a range needs a start
+		if !r.First.IsZero() {
+			from = exactTime(r.First)
+		}
+		return []string{"--from", from, "--to", exactTime(r.Last), "--force"}
+	case RetrySkipped:
+		return RetryFlags(r.Last)
+	default:
+		return nil
+	}
+}
+
+// CloseFlags returns the flags of the progress command that closes the entry.
+func (e Entry) CloseFlags() []string {
+	ticks := exactTime(e.Last)
+	if e.First.Before(e.Last) {
+		ticks = exactTime(e.First) + ".." + ticks
+	}
+	return []string{"--close", "--tick", ticks, "--reason", "..."}
+}
+
+// Steps returns the remedy's command for the named job, if it has one. If the work may need no run,
+// the command that closes the entry follows as an alternative. The caller adds any step for [EndPause].
+func (e Entry) Steps(job string) (steps []Step) {
+	add := func(text, verb string, flags []string) {
+		steps = append(steps, Step{Text: text, Args: append([]string{verb, job}, flags...)})
+	}
+	switch e.Remedy.Action {
+	case NoAction:
+	case ResumeTick:
+		add(e.Advice(), "resume", nil)
+	default:
+		add(e.Advice(), "run", e.Remedy.Flags())
+	}
+	switch {
+	case !e.Closable:
+	case e.Ran:
+		add("Its handler has completed, so do not run it again. The next tick ends this report, or you can close it:", "progress", e.CloseFlags())
+	case e.Remedy.Requires(CheckLog):
+		add("If the log shows that the work is done, close the entry instead:", "progress", e.CloseFlags())
+	case e.Remedy.Requires(EventTime):
+		add("If a rerun cannot do that work, close the entry instead:", "progress", e.CloseFlags())
+	}
+	return steps
+}
+
+func rerunFlags(tick time.Time) []string { return []string{"--tick", exactTime(tick), "--force"} }
+
+func exactTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

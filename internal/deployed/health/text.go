@@ -1,0 +1,170 @@
+package health
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/itemloop"
+)
+
+// This file has the wording that all reports share. It can contain a handler's error, cursor or key,
+// unescaped.
+
+// NeedsEventTime completes a sentence that suggests a backfill of an adopted function.
+const NeedsEventTime = "works only if the handler reads the event's time; a handler that reads the clock repeats the current work"
+
+// CheckLogFirst is the advice for the prerequisite [CheckLog].
+const CheckLogFirst = "A tick without a recorded run may have run without the lock, as during a bypass, so check the log first."
+
+// String returns the kind's label.
+func (k Kind) String() string {
+	return [kindCount]string{"unfinished", "missed", "work left", "not covered", "ignored error", "skipped items"}[k]
+}
+
+// Label returns a short name for the entry, such as "work left".
+func (e Entry) Label() string { return e.Kind.String() }
+
+// Text describes the evidence in a phrase without a final period.
+func (e Entry) Text() string {
+	switch e.Kind {
+	case KindUnfinished:
+		if e.Last.IsZero() {
+			return "a run is not completed: " + e.Problem
+		}
+		return fmt.Sprintf("tick %s is not completed: %s", formatTime(e.Last), e.Problem)
+	case KindMissed:
+		return MissedText([]MissedTicks{e.Missed})
+	case KindWorkLeft:
+		return e.workLeftText()
+	case KindGap:
+		if e.Since.Unix() <= 1 {
+			return "no run covered the time up to " + formatTime(e.Last)
+		}
+		return fmt.Sprintf("no run covered the time from %s to %s", formatTime(e.Since), formatTime(e.Last))
+	case KindIgnoredError:
+		if e.Ignored.AfterCommit {
+			return fmt.Sprintf("tick %s completed, but its handler failed after Commit: %s", formatTime(e.Last), excerpt(e.Ignored.Err))
+		}
+		return fmt.Sprintf("tick %s completed, but its handler ignored an error of its loop: %s", formatTime(e.Last), excerpt(e.Ignored.Err))
+	case KindSkippedItems:
+		return e.skipsText()
+	default:
+		return ""
+	}
+}
+
+func (e Entry) workLeftText() string {
+	u := e.Undone
+	if u.Skipped {
+		return fmt.Sprintf("tick %s was skipped after its loop had finished, so the code after the loop may not have run", formatTime(u.Tick))
+	}
+	if u.Cursor == "" {
+		return fmt.Sprintf("%d ticks up to %s completed with work left: their handler returned success without calling the loop", u.Ticks, formatTime(u.Tick))
+	}
+	handler := "its handler"
+	switch {
+	case u.Partition != nil:
+		handler = fmt.Sprint("partition ", *u.Partition)
+	case u.Final:
+		handler = "its final handler"
+	}
+	position := "which had stopped at cursor " + cut.Quote(u.Cursor, 120)
+	if itemloop.IsMark(u.Cursor) {
+		position = "which had finished, so the code after the loop may not have run"
+	}
+	return fmt.Sprintf("tick %s completed with work left: %s returned success without calling the loop, %s", formatTime(u.Tick), handler, position)
+}
+
+func (e Entry) skipsText() string {
+	subject := "tick " + formatTime(e.Last)
+	switch {
+	case e.Last.IsZero():
+		subject = "a run without a tick"
+	case e.Count > 1:
+		subject = fmt.Sprintf("%d ticks from %s to %s each", e.Count, formatTime(e.First), formatTime(e.Last))
+	}
+	n := len(e.Items) / e.Count
+	switch {
+	case e.Unrecorded > 0 && n == 0:
+		return fmt.Sprintf("%s skipped %s that only the log names, and that no retry has handled", subject, countItems(e.Unrecorded))
+	case e.Unrecorded > 0:
+		return fmt.Sprintf("%s skipped %s, of which only the log names %d", subject, countItems(n+e.Unrecorded), e.Unrecorded)
+	case n == 1:
+		return subject + " skipped item " + cut.Quote(e.Items[0].Key, 120)
+	}
+	return subject + " skipped " + countItems(n)
+}
+
+func countItems(n int) string {
+	if n == 1 {
+		return "1 item"
+	}
+	return fmt.Sprint(n, " items")
+}
+
+// Advice returns the sentences that introduce the remedy's command. They cover every prerequisite
+// except [EndPause], which needs a separate command. The result is empty for [NoAction].
+func (e Entry) Advice() string {
+	if e.Remedy.Action == NoAction {
+		return ""
+	}
+	var sentences []string
+	if e.Remedy.Requires(CheckLog) {
+		sentences = append(sentences, CheckLogFirst)
+	}
+	if e.Remedy.Requires(RerunUpstream) {
+		sentences = append(sentences, "First rerun any gap of the upstream jobs.")
+	}
+	return strings.Join(append(sentences, e.adviceOfKind()), " ")
+}
+
+func (e Entry) adviceOfKind() string {
+	switch e.Kind {
+	case KindUnfinished:
+		if e.Remedy.Requires(FixCause) {
+			return "After you fix the cause, run it again:"
+		}
+		return "To run it now:"
+	case KindMissed:
+		return "Later runs do not cover a missed tick. A rerun " + NeedsEventTime + ". To rerun " + e.Missed.object() + ":"
+	case KindWorkLeft:
+		if e.Undone.Skipped {
+			return e.workLeftRerun()
+		}
+		return "The likely cause is a swallowed exception, a cached response or an early return. " +
+			"Run a guard that returns early only if the cursor is empty. The same applies to code that resets stored results. " + e.workLeftRerun()
+	case KindGap:
+		return "This run covers the missing time, and repeats any work already done in it:"
+	case KindIgnoredError:
+		if e.Ignored.AfterCommit {
+			return "Code after Commit is not retried, so move it before Commit. This rerun repeats the whole tick:"
+		}
+		return "Later pages did not run, unless the handler started the loop again, which repeats pages. " +
+			"To end a loop early on purpose, call Commit after it. Otherwise return the error. This rerun repeats the pages already written:"
+	case KindSkippedItems:
+		return "After you fix the cause, " + e.skipsRerun()
+	default:
+		return ""
+	}
+}
+
+func (e Entry) workLeftRerun() string {
+	switch {
+	case e.Remedy.Action == ForceRange:
+		return "This rerun repeats the pages already written, and the complete ticks in between:"
+	case e.Remedy.Repeats:
+		return "This rerun repeats all pages already written:"
+	}
+	return "This rerun does only the rest, and repeats no pages:"
+}
+
+func (e Entry) skipsRerun() string {
+	switch {
+	case e.Remedy.Repeats:
+		return "rerun the whole tick, which repeats its other items with the same idempotency keys:"
+	case e.Count > 1:
+		return "retry the newest tick's skipped items. Retry an earlier tick only if its work differs, because each tick has its own idempotency keys:"
+	}
+	return "retry only the skipped items:"
+}

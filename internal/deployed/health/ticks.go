@@ -1,0 +1,103 @@
+package health
+
+import (
+	"slices"
+	"time"
+)
+
+// A missedTick is a due time that no run has completed. It keeps its timetable, so that it outlives
+// the job's schedule.
+type missedTick struct {
+	due    time.Time
+	cause  string // see [MissedTicks]
+	times  *timetable
+	passed time.Time // when a later tick completed; zero until then
+}
+
+// delivers reports whether a scheduled tick is the delivery of m. A manual run can choose any tick up
+// to the next due time, but such a scheduled tick comes from a new schedule. The exception is a rate
+// that an update has restarted, so that m was never delivered.
+func (m missedTick) delivers(tick time.Time) bool {
+	restarted := m.times.every > 0 && m.cause == ""
+	return m.times.covers(tick, m.due) && (restarted || tick.Sub(m.due) < lateRule)
+}
+
+// A tickList is sorted by due time.
+type tickList []missedTick
+
+// search returns the index of the newest due time up to a time, or -1.
+func (l tickList) search(at time.Time) int {
+	i, exact := slices.BinarySearchFunc(l, at, func(m missedTick, at time.Time) int { return m.due.Compare(at) })
+	if exact {
+		return i
+	}
+	return i - 1
+}
+
+// find returns the index of the due time that a tick covers, or -1.
+func (l tickList) find(tick time.Time) int {
+	newest := l.search(tick.Add(time.Minute))
+	for i := newest; i >= max(newest-2, 0); i-- { // two of them can follow the tick
+		if l[i].times.covers(tick, l[i].due) {
+			return i
+		}
+	}
+	return -1
+}
+
+// index returns the index of the same due time, which may have another timetable, or -1.
+func (l tickList) index(m missedTick) int {
+	newest := l.search(m.due.Add(time.Minute))
+	for i := newest; i >= max(newest-2, 0); i-- {
+		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= m.times.early() {
+			return i
+		}
+	}
+	return -1
+}
+
+// with returns a list with more due times.
+func (l tickList) with(more ...missedTick) tickList {
+	if len(more) == 0 {
+		return l
+	}
+	l = slices.Concat(l, more)
+	slices.SortFunc(l, func(a, b missedTick) int { return a.due.Compare(b.due) })
+	return l
+}
+
+// without removes the due time that a completed tick covers.
+func (l tickList) without(completed time.Time) tickList {
+	if i := l.find(completed); i >= 0 {
+		return slices.Delete(l, i, i+1)
+	}
+	return l
+}
+
+// withoutDelivered is like without, for a tick that may come from a schedule.
+func (l tickList) withoutDelivered(completed time.Time) tickList {
+	if i := l.find(completed); i >= 0 && l[i].delivers(completed) {
+		return slices.Delete(l, i, i+1)
+	}
+	return l
+}
+
+// ranges joins consecutive due times that have the same cause.
+func (l tickList) ranges() (all []MissedTicks) {
+	for _, m := range l {
+		if n := len(all) - 1; n >= 0 && all[n].continuesWith(m) {
+			all[n].Last = m.due
+			all[n].Count++
+			all[n].passed = later(all[n].passed, m.passed)
+		} else {
+			all = append(all, MissedTicks{First: m.due, Last: m.due, Count: 1, Cause: m.cause, times: m.times, passed: m.passed})
+		}
+	}
+	return all
+}
+
+func (m MissedTicks) continuesWith(next missedTick) bool {
+	alike := m.Cause == next.cause && m.passed.IsZero() == next.passed.IsZero()
+	sameTimes := m.times.fingerprint == next.times.fingerprint && m.times.rule == next.times.rule
+	return alike && sameTimes && m.times.from(m.Last).Next(m.Last).Equal(next.due)
+}

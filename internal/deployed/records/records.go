@@ -1,0 +1,184 @@
+// Package records stores the evidence about a job's unfinished work, and adds it to the job's report.
+//
+// Its items share the partition key of the job's history. They are separate from the items of package
+// history, because an observer of an earlier release erases what it does not know from those. Only the
+// observer writes the ledger, with PutItem. Only operators write closures, with UpdateItem. Reading
+// needs GetItem.
+package records
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/deployed/health"
+)
+
+// The sort keys precede every timestamp, so that a query for the newest runs does not pay for the items.
+const (
+	ledgerSort   = "#unfinished"
+	closuresSort = "#closed"
+)
+
+// An item has the attributes of a history entry. Readers of the history skip its unknown type.
+const (
+	attrKind   = "event"  // S, the sort key
+	attrDetail = "detail" // S, JSON
+)
+
+const (
+	maxAttempts = 8 // conditional writes of one update
+	maxClosures = 200
+	maxText     = 200 // bytes of a closure's reason or operator
+)
+
+// unchanged is the condition of every write. An attribute of another type reads as empty.
+const unchanged = "NOT attribute_type(#detail, :string) OR #detail = :old"
+
+// Store accesses the items. It is safe for concurrent use.
+type Store struct {
+	client  *dynamodb.Client
+	table   history.Config
+	history *history.Store
+}
+
+// New returns a Store for the table of a history. It sends no request.
+func New(client *dynamodb.Client, table history.Config) (*Store, error) {
+	runs, err := history.New(client, table)
+	if err != nil {
+		return nil, err
+	}
+	return &Store{client: client, table: table, history: runs}, nil
+}
+
+// Ledger returns a job's ledger. Its released record exists only if the job tracks missed ticks.
+func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l health.Ledger, err error) {
+	if tracksMissed {
+		if l.Released, err = s.history.Missed(ctx, job); err != nil {
+			return l, err
+		}
+	}
+	l.Record, err = s.get(ctx, job, ledgerSort)
+	return l, err
+}
+
+// UpdateLedger replaces a ledger that the caller has read with the result of change. It calls change
+// again if another writer was faster, and writes nothing if the ledger stays the same.
+func (s *Store) UpdateLedger(ctx context.Context, job string, old health.Ledger, change func(health.Ledger) health.Ledger) error {
+	for attempt := 1; ; attempt++ {
+		l := change(old)
+		err := s.putLedger(ctx, job, old.Record, l.Record)
+		if err == nil && l.Released != old.Released {
+			return s.history.UpdateMissed(ctx, job, func(string) string { return l.Released })
+		}
+		if !isConflict(err) || attempt == maxAttempts {
+			return err
+		}
+		if old.Record, err = s.get(ctx, job, ledgerSort); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *Store) putLedger(ctx context.Context, job, old, record string) error {
+	if record == old {
+		return nil
+	}
+	item := s.key(job, ledgerSort)
+	item[attrKind] = attribute.String(ledgerSort)
+	item[attrDetail] = attribute.String(record)
+	_, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{
+		TableName: &s.table.Table, Item: item, ConditionExpression: new(unchanged),
+		ExpressionAttributeNames:  map[string]string{"#detail": attrDetail},
+		ExpressionAttributeValues: map[string]types.AttributeValue{":string": attribute.String("S"), ":old": attribute.String(old)},
+	})
+	return s.wrap(err, "write", job, ledgerSort)
+}
+
+// Closures returns a job's closures. An invalid item counts as empty, so that it hides nothing.
+func (s *Store) Closures(ctx context.Context, job string) (health.Closures, error) {
+	record, err := s.get(ctx, job, closuresSort)
+	return decodeClosures(record), err
+}
+
+func decodeClosures(record string) (all health.Closures) {
+	if json.Unmarshal([]byte(record), &all) != nil {
+		return nil
+	}
+	return all
+}
+
+// Close stores a closure. It needs only GetItem and UpdateItem. A job keeps its newest closure of a
+// trigger, and its newest 200 closures in all.
+func (s *Store) Close(ctx context.Context, job string, c health.Closure) error {
+	c.By, c.Reason = cut.Short(c.By, maxText), cut.Short(c.Reason, maxText)
+	for attempt := 1; ; attempt++ {
+		old, err := s.get(ctx, job, closuresSort)
+		if err != nil {
+			return err
+		}
+		record, err := json.Marshal(withClosure(decodeClosures(old), c))
+		if err != nil {
+			return s.wrap(err, "encode", job, closuresSort)
+		}
+		_, err = s.client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
+			TableName: &s.table.Table, Key: s.key(job, closuresSort),
+			UpdateExpression: new("SET #kind = :kind, #detail = :new"), ConditionExpression: new(unchanged),
+			ExpressionAttributeNames: map[string]string{"#kind": attrKind, "#detail": attrDetail},
+			ExpressionAttributeValues: map[string]types.AttributeValue{
+				":kind": attribute.String(closuresSort), ":string": attribute.String("S"),
+				":old": attribute.String(old), ":new": attribute.String(string(record)),
+			},
+		})
+		if !isConflict(err) || attempt == maxAttempts {
+			return s.wrap(err, "write", job, closuresSort)
+		}
+	}
+}
+
+// withClosure adds a closure, and removes the one that it repeats.
+func withClosure(all health.Closures, c health.Closure) health.Closures {
+	all = slices.DeleteFunc(all, func(old health.Closure) bool {
+		return old.Trigger == c.Trigger && old.First.Equal(c.First) && old.Last.Equal(c.Last)
+	})
+	all = append(all, c)
+	if len(all) > maxClosures {
+		oldest := max(slices.IndexFunc(all, func(old health.Closure) bool { return !old.Trigger }), 0)
+		all = slices.Delete(all, oldest, oldest+1)
+	}
+	return all
+}
+
+// get returns an item's JSON, or "". The read is strongly consistent.
+func (s *Store) get(ctx context.Context, job, sort string) (string, error) {
+	out, err := s.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &s.table.Table, Key: s.key(job, sort), ConsistentRead: new(true)})
+	if err != nil {
+		return "", s.wrap(err, "read", job, sort)
+	}
+	record, _ := attribute.Text(out.Item[attrDetail])
+	return record, nil
+}
+
+func (s *Store) key(job, sort string) map[string]types.AttributeValue {
+	return map[string]types.AttributeValue{s.table.PartitionKey: attribute.String("RUN#" + job), s.table.SortKey: attribute.String(sort)}
+}
+
+func (s *Store) wrap(err error, verb, job, sort string) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s item %s of job %q in table %q: %w", verb, sort, job, s.table.Table, err)
+}
+
+func isConflict(err error) bool {
+	_, is := errors.AsType[*types.ConditionalCheckFailedException](err)
+	return is
+}
