@@ -80,7 +80,10 @@ func normalize(v reflect.Value) {
 		if all, ok := reflect.TypeAssert[[]SkippedItem](v); ok {
 			all = slices.Clone(all[max(len(all)-MaxSkipped, 0):])
 			for i, item := range all {
-				all[i] = SkippedItem{item.Tick.UTC(), cut.Short(item.Key, MaxSkippedText), cut.Short(item.Reason, MaxSkippedText)}
+				all[i] = SkippedItem{
+					Tick: item.Tick.UTC(), Partitions: item.Partitions,
+					Key: cut.Short(item.Key, MaxSkippedText), Reason: cut.Short(item.Reason, MaxSkippedText),
+				}
 			}
 			v.Set(reflect.ValueOf(all))
 		}

@@ -101,6 +101,9 @@ type SkippedItem struct {
 	Tick   time.Time `json:"tick,omitzero"`
 	Key    string    `json:"key"`
 	Reason string    `json:"reason"`
+	// Partitions is the partition count of the tick's latest full run, which a retry of the item keeps. It is
+	// set only if the job has a final handler.
+	Partitions int `json:"partitions,omitempty"`
 }
 
 // Takeover describes a previous holder whose lease expired. [LockTakenOver] publishes the same

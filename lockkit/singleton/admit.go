@@ -108,10 +108,12 @@ func (inv *invocation) verifyPartitions(ctx context.Context, claim plan.Claim, f
 // collectSkips copies the partitions' skipped items to the job's item, once for each tick.
 func collectSkips(ctx context.Context, store wire.Store, claim plan.Claim, jobItem lockkit.Item, partitions []wire.Skips) error {
 	tick, now := claim.Open.Tick, time.Now()
-	all, changed := wire.ReadSkips(jobItem).Pruned(tick, now)
+	all, pruned := wire.ReadSkips(jobItem).Pruned(tick, now)
 	if all.Tick.Equal(tick) {
 		return nil
 	}
+	all, ended := all.WithoutEndedRetry(jobItem)
+	changed := pruned || ended
 	for _, s := range partitions {
 		if s.Tick.Equal(tick) {
 			all, changed = all.Add(tick, s.Total, now, s.Items...), true

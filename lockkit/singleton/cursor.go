@@ -43,13 +43,13 @@ func restartCommand(run *Run) string {
 		if itemloop.IsRetry(run.plan.RerunID) { // --force would repeat every item
 			mode = "--skipped"
 		}
-		return shell.Line("solotick", "run", run.plan.Spec.Name, "--tick", run.Tick.Format(time.RFC3339Nano), mode, "--restart")
+		return shell.Solotick{}.Command("run", run.plan.Spec.Name, "--tick", run.Tick.Format(time.RFC3339Nano), mode, "--restart")
 	}
-	words := []string{"solotick", "progress", run.plan.Spec.Name, "--clear-cursor"}
-	if run.plan.Kind == plan.Partition && run.Cursor != run.plan.Parts.Inherited { // an inherited cursor is on the job's item
+	words := []string{"progress", run.plan.Spec.Name, "--clear-cursor"}
+	if run.plan.Kind == plan.Partition && run.position() != run.plan.Parts.Inherited { // an inherited cursor is on the job's item
 		words = append(words, "--partition", strconv.Itoa(run.Partition))
 	}
-	return shell.Line(words...)
+	return shell.Solotick{}.Command(words...)
 }
 
 func isZeroCursor[C any](next C) bool {

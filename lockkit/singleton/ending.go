@@ -18,9 +18,9 @@ type ending struct {
 	plan      plan.Plan
 	record    wire.Record // the finished run; zero if the release only undoes the acquire
 	committed bool        // a Commit has already completed the tick
-	// entersFinal makes the release record that the main handler has succeeded, because the final
-	// handler has ended without storing a position.
-	entersFinal bool
+	// entersNext makes the release record that the main handler has succeeded, because the handler
+	// after it has ended without storing a position.
+	entersNext bool
 
 	// If takesQueued is true, the release is conditional on an empty queue, so that it cannot miss
 	// a tick. Queued ticks up to expired do not count, because they exceed MaxAge.
@@ -47,8 +47,8 @@ func (e ending) addToRelease(add *wire.Addition, w lockkit.Write) {
 	switch {
 	case e.completes():
 		e.plan.Complete(add)
-	case e.entersFinal:
-		e.plan.Checkpoint(add, "", plan.Note{}, w.Sent)
+	case e.entersNext:
+		e.plan.Checkpoint(add, e.plan.Cursor, plan.Note{}, w.Sent)
 	case e.plan.Ignored.Exists():
 		e.plan.StoreIgnored(add, false)
 	}

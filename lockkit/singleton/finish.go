@@ -65,7 +65,7 @@ func (f *finisher) planEnding(w worked) ending {
 	if w.outcome == Completed && !end.record.Tick.IsZero() {
 		end.record.Function = f.request.function
 	}
-	end.entersFinal = w.afterLoop && w.outcome != Completed && w.run.transactions.Close() && !w.run.transactions.Used()
+	end.entersNext = w.afterLoop && w.outcome != Completed && w.run.transactions.Close() && !w.run.transactions.Used()
 	// Keep the lock for another tick only if there is time to run it. Reject further transactions
 	// first, so that a late Commit or Checkpoint cannot apply to the next tick.
 	end.takesQueued = f.spec.FinishWithin == 0 && (f.spec.Policy == job.Queue || p.Backlog()) &&

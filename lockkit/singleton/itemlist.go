@@ -25,13 +25,13 @@ type itemList struct {
 
 // resumeItems returns the position at which the run's loop starts.
 func resumeItems(run *Run, paged bool) (itemloop.Cursor, error) {
-	at, err := itemloop.Parse(run.Cursor)
+	at, err := itemloop.Parse(run.position())
 	if err == nil && at.Paged != paged && (at.After != "" || at.Token != "" || at.Handled != "") {
 		err = errors.New("the Loop changed between List and ListPage during the tick: deploy the earlier code until the tick is completed")
 	}
 	if err != nil {
 		return at, fmt.Errorf("singleton: %w: %w; to restart from the first item, run: %s; the cursor is %q",
-			ErrInvalidCursor, err, progressCommand(run, "--set-cursor", itemloop.Cursor{Paged: paged || at.Paged}.String()), run.Cursor)
+			ErrInvalidCursor, err, progressCommand(run, "--set-cursor", itemloop.Cursor{Paged: paged || at.Paged}.String()), run.position())
 	}
 	if at.Paged, at.SkippedOnly = paged, itemloop.IsRetry(run.plan.RerunID); at.SkippedOnly {
 		at.Skips = 0
@@ -46,8 +46,8 @@ func (l *itemLoop) continues(list itemList) bool {
 
 // selects reports whether an item is the run's work.
 func (l *itemLoop) selects(key string) bool {
-	if l.at.SkippedOnly {
-		return l.skips.Retries(l.run.Tick, key)
+	if l.at.SkippedOnly && !l.skips.Retries(l.run.Tick, key) {
+		return false
 	}
 	return l.partitioned || l.run.Owns(key)
 }
@@ -91,7 +91,7 @@ func (l *itemLoop) checkKeys(list itemList) error {
 		case inList[key]:
 			return fmt.Errorf("singleton: item key is repeated: keys must be unique; the key is %s", quoteShort(key))
 		case l.seen[key] && !l.at.Paged:
-			return fmt.Errorf("singleton: item key is repeated: keys must be unique, and List must return only the items after the given key; the key is %s", quoteShort(key))
+			return repeatedKeyError(key)
 		case l.seen[key] && !l.warned && l.selects(key):
 			l.warned = true
 			l.run.warn("an item is on two pages, so it is handled twice with one idempotency key: if these are different items, make their keys unique; the key is " + quoteShort(key))
@@ -103,12 +103,9 @@ func (l *itemLoop) checkKeys(list itemList) error {
 
 // fitPage checks the next token, and makes room in the cursor for the page's remaining items.
 func (l *itemLoop) fitPage(list itemList, remaining int) error {
-	l.tokens[l.at.Token] = true
 	switch {
 	case !utf8.ValidString(list.next):
 		return fmt.Errorf("singleton: invalid page token: must be a UTF-8 string, so encode it, for example with base64; the token is %s", quoteShort(list.next))
-	case list.more && l.tokens[list.next]:
-		return fmt.Errorf("singleton: page token is repeated: the next token must be new, or empty after the last page; the token is %s", quoteShort(list.next))
 	case itemloop.PageCapacity(list.next, 0) < 0:
 		return fmt.Errorf("singleton: page token has %d bytes: it must fit in a cursor of %d bytes with its page's items, so use a token of at most 1,024 bytes", itemloop.KeySize(list.next), itemloop.MaxPagedCursor)
 	}
@@ -159,6 +156,9 @@ func (l *itemLoop) pass(list itemList) {
 		l.at.Token, l.at.Handled = list.next, ""
 	case !l.at.Paged && len(list.keys) > 0:
 		l.at.After = list.keys[len(list.keys)-1]
+	}
+	if next := l.nextToken(list); next != "" {
+		l.lap = l.lap.Pass(next)
 	}
 }
 

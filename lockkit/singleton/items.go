@@ -35,11 +35,17 @@ type Loop[T any] struct {
 	// A token must be a UTF-8 string. A token of 1 KB with a page of 200 items always fits in the
 	// cursor, whatever MaxCursor is. A page that does not fit fails the run before its first item. If
 	// the API rejects a stored token, every run fails until an operator restarts the list.
+	//
+	// If the next token has already been used, each run fails at that page until the API returns another
+	// token. A cycle that is longer than a run can repeat items a few times before that.
+	//
+	// The text "null", which json.Marshal returns for an empty [Key], also ends the list if the page's own
+	// token is a JSON object. If the token "null" returns "null", that page is discarded and the list ends.
 	ListPage func(ctx context.Context, token string) (items []T, next string, err error)
 
 	// Partitioned declares that the list has only the items of [Run.Partition], like a Scan with a
 	// Segment. Items then handles every listed item. The list must also use [Run.Partitions], because a
-	// forced rerun processes all items as a single partition.
+	// forced rerun usually processes all items as a single partition.
 	//
 	// By default, every partition must list all items, and Items handles those that the run owns;
 	// see [Run.Owns]. A list that selects its partition would then lose most of its items.
@@ -99,7 +105,7 @@ func Skip(err error) error {
 // unless the Loop sets Partitioned.
 //
 // Items yields when there is no time for two more items. It fails without handling a list that has
-// an invalid or repeated key.
+// an invalid or repeated key. With ListPage, a key on two pages is handled twice, with a warning.
 func Items[T any](ctx context.Context, run *Run, loop Loop[T]) error {
 	return run.anyLoop(ctx, func() error { return runItems(ctx, run, loop) })
 }
@@ -135,7 +141,13 @@ func runLists[T any](ctx context.Context, l *itemLoop, loop Loop[T]) error {
 				return err
 			}
 			items, list.next, err = loop.ListPage(ctx, l.at.Token)
-			list.more = list.next != ""
+			if list.next == nullToken && l.at.Token == nullToken { // the list has started again
+				items = nil
+			}
+			list.more = !endsList(l.at.Token, list.next)
+			if !list.more {
+				list.next = ""
+			}
 			return err
 		})
 		if err != nil {
@@ -149,7 +161,8 @@ func runLists[T any](ctx context.Context, l *itemLoop, loop Loop[T]) error {
 			return err
 		}
 	}
-	if len(l.skips.Retry) > 0 && l.at.SkippedOnly {
+	lastPartition := l.run.Final || l.run.Partition == l.run.Partitions-1
+	if len(l.skips.Retry) > 0 && l.at.SkippedOnly && lastPartition {
 		l.skips, l.skipsChanged = l.skips.Unretried(itemloop.NotListed), true
 	}
 	return nil
@@ -163,6 +176,7 @@ type itemLoop struct {
 	pace        *pacer
 	seen        map[string]bool // the keys that this run has listed
 	tokens      map[string]bool // the tokens of the pages that this run has listed
+	lap         wire.Lap        // a token that an earlier run may have listed
 	warned      bool            // about a key on two pages
 
 	at           itemloop.Cursor
@@ -179,23 +193,30 @@ func newItemLoop[T any](ctx context.Context, run *Run, loop Loop[T]) (*itemLoop,
 	}
 	l := &itemLoop{
 		run: run, maxSkips: cmp.Or(loop.MaxSkips, defaultMaxSkips), partitioned: loop.Partitioned, pace: newPacer(ctx, run),
-		seen: map[string]bool{at.After: true}, tokens: map[string]bool{}, at: at, saved: run.Cursor,
+		seen: map[string]bool{at.After: true}, tokens: map[string]bool{}, lap: run.plan.Lap, at: at, saved: run.position(),
 	}
 	l.skips, l.skipsChanged = run.skips.Load().Pruned(run.Tick, time.Now())
 	if run.plan.Kind == plan.Partition && l.skips.Total > 0 && !l.skips.Tick.Equal(run.Tick) { // the closing run has copied them
 		l.skips, l.skipsChanged = wire.Skips{}, true
 	}
-	switch rerun, _ := wire.ReadRerun(run.plan.Found); {
-	case at.SkippedOnly && l.skips.RetryID != run.plan.RerunID:
-		return nil, errors.New("singleton: the lock item has no selection of skipped items for this retry: start it again with: " + restartCommand(run))
-	case !at.SkippedOnly && l.skips.RetryID != "" && (rerun.ID != l.skips.RetryID || rerun.Done): // the retry has ended
-		l.skips.Retry, l.skips.RetryID, l.skipsChanged = nil, "", true
+	if at.SkippedOnly {
+		if l.skips.RetryID != run.plan.RerunID {
+			return nil, errors.New("singleton: the lock item has no selection of skipped items for this retry: start it again with: " + restartCommand(run))
+		}
+		return l, nil
 	}
+	var ended, recounted bool
+	l.skips, ended = l.skips.WithoutEndedRetry(run.plan.Found)
+	l.skips, recounted = l.skips.WithPartitions(run.Tick, l.retryPartitions()) // this is now the tick's latest full run
+	l.skipsChanged = l.skipsChanged || ended || recounted
 	return l, nil
 }
 
 // runList handles the items of one list that need work, and moves the cursor past the list.
 func (l *itemLoop) runList(ctx context.Context, list itemList, handle func(i int) error) error {
+	if err := l.checkCycle(ctx, list); err != nil {
+		return err
+	}
 	todo, err := l.open(list)
 	if err != nil {
 		return err
@@ -226,7 +247,7 @@ func (l *itemLoop) step(ctx context.Context) error {
 	if err := l.save(ctx, time.Time{}); err != nil {
 		return err
 	}
-	if l.pace.mustYield(ctx) && l.saved != l.run.Cursor {
+	if l.pace.mustYield(ctx) && l.saved != l.run.position() {
 		return l.run.Yield()
 	}
 	return nil
@@ -286,15 +307,25 @@ func (l *itemLoop) record(ctx context.Context, key string, reason error) {
 	}
 	l.skipsChanged = l.skipsChanged || listed || reason != nil
 	if reason != nil {
-		l.skips = l.skips.Add(l.run.Tick, 1, time.Now(), events.SkippedItem{Key: key, Reason: wire.ShortenError(reason.Error(), reason, wire.MaxError)})
+		item := events.SkippedItem{Key: key, Reason: wire.ShortenError(reason.Error(), reason, wire.MaxError), Partitions: l.retryPartitions()}
+		l.skips = l.skips.Add(l.run.Tick, 1, time.Now(), item)
 		l.run.Count("items_skipped", 1)
 		l.run.logger.LogAttrs(ctx, slog.LevelWarn, "item skipped",
 			slog.String("job", l.run.plan.Spec.Name), slog.Time("tick", l.run.Tick), slog.String("key", key), slog.String("error", errorText(reason)))
 	}
 }
 
+// retryPartitions returns the partition count that a retry of this run's skipped items must keep, or 0.
+func (l *itemLoop) retryPartitions() int {
+	if l.run.plan.HasFinal {
+		return l.run.Partitions
+	}
+	return 0
+}
+
 // note returns what the next transaction stores together with the cursor.
 func (l *itemLoop) note() (note plan.Note) {
+	note.Lap = l.lap
 	if l.at.Paged {
 		note.MaxCursor = itemloop.MaxPagedCursor
 	}
@@ -335,12 +366,12 @@ func idempotencyKey(run *Run, key string) string {
 
 // progressCommand returns the command that edits the run's cursor.
 func progressCommand(run *Run, flags ...string) string {
-	words := append([]string{"solotick", "progress", run.plan.Spec.Name}, flags...)
+	words := append([]string{"progress", run.plan.Spec.Name}, flags...)
 	if run.plan.Kind == plan.Partition {
 		words = append(words, "--partition", fmt.Sprint(run.Partition))
 	}
 	if run.plan.Kind == plan.Rerun {
 		words = append(words, "--tick", run.Tick.Format(time.RFC3339Nano))
 	}
-	return shell.Line(append(words, "--reason", "...")...)
+	return shell.Solotick{}.Command(append(words, "--reason", "...")...)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -46,13 +47,22 @@ func (r *Run) anyLoop(ctx context.Context, body func() error) (err error) {
 	defer func() { r.transactions.EndLoop(err) }()
 	switch r.plan.Cursor {
 	case itemloop.Finished:
+		r.logSkippedLoop(ctx)
 		return nil
 	case itemloop.Refused:
-		return fmt.Errorf("%w. Only the first loop of this tick has run. After you correct the handler, repeat the tick from its first page with: %s. If the first loop is now the only one, finish the tick with: %s\nThe output of `solotick why` explains this choice",
+		return fmt.Errorf("%w. Only the first loop of this tick has run. If a retry wrapper called it again, wrap only the code after the loop. "+
+			"After you correct the handler, repeat the tick from its first page with: %s. "+
+			"If the first loop is now the only one, finish the tick with: %s\nThe output of `solotick why` explains this choice",
 			txn.ErrSecondLoop, restartCommand(r), progressCommand(r, "--set-cursor", itemloop.Finished))
 	default:
 		return body()
 	}
+}
+
+// logSkippedLoop points out a mistake that only a retry reveals.
+func (r *Run) logSkippedLoop(ctx context.Context) {
+	r.logger.LogAttrs(ctx, slog.LevelWarn, "the loop has already finished, so this run skips it: variables that the loop fills are empty",
+		slog.String("job", r.plan.Spec.Name), slog.Time("tick", r.Tick))
 }
 
 // finishLoop stores the finished mark with the writes of the last page. Only SQLPages passes an ID.
@@ -82,7 +92,7 @@ func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
 		res.warn("the handler returned success, but its loop had failed: " + loop.Failed.Error())
 	case !loop.Called && !run.transactions.Moved() && !remains.Undone.Exists():
 		if remains.Undone = p.Uncalled(now); remains.Undone.Exists() {
-			res.warn("the handler returned success without calling its loop, so the tick is a gap: look for a swallowed exception, a cached response or an early return; to end a tick early, call Commit")
+			res.warn("the handler returned success without calling its loop, so the tick is a gap: look for a swallowed exception, a cached response or an early return; run a guard, or code that resets stored results, only if the cursor is empty")
 		}
 	}
 	return remains

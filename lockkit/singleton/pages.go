@@ -7,6 +7,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 )
 
@@ -21,7 +22,8 @@ import (
 //
 // The cursor is stored as JSON and must change with every page. Use a number, a UTF-8 string,
 // a [Key] or a struct with exported fields. A struct can also carry running totals. Pages
-// returns [ErrInvalidCursor] for a cursor that JSON would alter, before writing its page.
+// returns [ErrInvalidCursor] for a cursor that JSON would alter, before writing its page. The JSON may have
+// 4,096 bytes, whatever MaxCursor is.
 //
 // Pages yields when there is no time for two more pages, judging by the run's slowest page. Set
 // FinishWithin in the job's spec to continue immediately. Pages does not yield in a run without a
@@ -31,14 +33,14 @@ func Pages[C any](ctx context.Context, run *Run, page func(ctx context.Context, 
 }
 
 func runPages[C any](ctx context.Context, run *Run, page func(context.Context, C) ([]types.TransactWriteItem, C, error)) error {
-	stored := run.Cursor
+	stored := run.position()
 	cursor, err := resumeCursor[C](run, stored)
 	if err != nil {
 		return err
 	}
 	pace := newPacer(ctx, run)
 	save := func(ctx context.Context, until time.Time) error {
-		return run.transactions.Checkpoint(ctx, run.lease, cmp.Or(stored, firstPage), plan.Note{WaitUntil: until}, nil)
+		return run.transactions.Checkpoint(ctx, run.lease, cmp.Or(stored, firstPage), plan.Note{WaitUntil: until, MaxCursor: itemloop.MaxPagedCursor}, nil)
 	}
 	if err := pace.resumeWait(ctx, save); err != nil {
 		return err
@@ -55,7 +57,7 @@ func runPages[C any](ctx context.Context, run *Run, page func(context.Context, C
 		if stored, cursor, err = advanceCursor(stored, next, "the zero value"); err != nil {
 			return err
 		}
-		if err := run.Checkpoint(ctx, stored, writes...); err != nil {
+		if err := run.transactions.Checkpoint(ctx, run.lease, stored, plan.Note{MaxCursor: itemloop.MaxPagedCursor}, writes); err != nil {
 			return err
 		}
 		if pace.mustYield(ctx) {

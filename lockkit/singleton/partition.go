@@ -18,6 +18,10 @@ var ErrTickOpen = plan.ErrTickOpen
 // The final handler also follows a forced rerun or a run without a tick, in the same invocation.
 // Those runs have one partition. If the final handler of a rerun does not finish, forcing the tick
 // again resumes the rerun from its last Commit or Checkpoint.
+//
+// Two reruns do only part of a tick's work, and therefore keep its partition count. A retry of skipped
+// items calls the main handler for each partition in turn, and then the final handler. It has the count of
+// the tick's latest full run. A rerun that resumes a final handler has that handler's count.
 func WithFinal(final Work) Option {
 	return func(r *runner) { r.final = final }
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
@@ -39,10 +40,14 @@ type Run struct {
 	// A forced rerun uses the Since of its [events.Tick]. The default is Tick minus
 	// ExpectedInterval, or zero if that is not set. Since is also zero for a run without a tick.
 	Since time.Time
-	// Cursor is the position that the last Checkpoint of this interval stored. It is empty if
-	// the interval has no checkpoint yet. A run that resumes a cursor has the same Since and
-	// Tick as the run that stored it. CursorTick equals Tick if there is a cursor, and is zero
-	// otherwise. After a loop has finished, Cursor is a mark that only the loop should read.
+	// Cursor is the position that the last Checkpoint of this interval stored. A run that resumes
+	// a cursor has the same Since and Tick as the run that stored it. CursorTick equals Tick if
+	// there is a cursor, and is zero otherwise.
+	//
+	// The main handler's Cursor is empty only if its work starts from the beginning. In a retry of
+	// skipped items, it is the JSON of [Items]. After a finished loop, it is the checkpoint before the
+	// last page or item, or the text "null" if there is none. A final handler starts with an empty
+	// Cursor, even in a retry of skipped items.
 	Cursor     string
 	CursorTick time.Time
 	// Attempt is EventBridge Scheduler's attempt number, starting at 1. It is 0 for other
@@ -67,6 +72,14 @@ type Run struct {
 	failedItem   atomic.Pointer[string] // the key of the item whose Handle has failed or is running
 	table        string
 	logger       *slog.Logger
+}
+
+// position returns the cursor at which the handler's loop starts.
+func (r *Run) position() string {
+	if itemloop.IsMark(r.plan.Cursor) { // Cursor shows an earlier position
+		return r.plan.Cursor
+	}
+	return r.Cursor
 }
 
 // completedByCommit reports whether a Commit was applied and no final handler remains to be called.

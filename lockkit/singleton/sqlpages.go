@@ -69,6 +69,9 @@ func runSQLPages[C any](ctx context.Context, run *Run, db *sql.DB, page func(con
 	if err := l.resume(ctx); err != nil {
 		return err
 	}
+	if l.at.done {
+		run.logSkippedLoop(ctx)
+	}
 	return l.runPages(ctx, func(tx *sql.Tx) (text string, more bool, err error) {
 		cursor, err := resumeCursor[C](run, l.at.cursor) // a failed attempt may have changed its value
 		if err != nil {

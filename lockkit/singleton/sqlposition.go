@@ -66,22 +66,23 @@ func sqlIDIn(cursor string) string {
 // parseSQLPosition decodes the run's cursor. The result has an ID only if encode wrote that cursor, or
 // if it is a finished mark. Text in any other format is a plain cursor.
 func parseSQLPosition(run *Run) sqlPosition {
-	if id, pages := parseSQLTag(itemloop.SQLID(run.Cursor)); id != "" {
+	text := run.position()
+	if id, pages := parseSQLTag(itemloop.SQLID(text)); id != "" {
 		return sqlPosition{id: id, pages: pages, done: true}
 	}
 	var fields map[string]json.RawMessage
 	var tag string
-	if json.Unmarshal([]byte(run.Cursor), &fields) != nil || json.Unmarshal(fields["solotick_sql"], &tag) != nil {
-		return sqlPosition{cursor: strings.TrimSpace(run.Cursor)}
+	if json.Unmarshal([]byte(text), &fields) != nil || json.Unmarshal(fields["solotick_sql"], &tag) != nil {
+		return sqlPosition{cursor: strings.TrimSpace(text)}
 	}
 	p := sqlPosition{cursor: string(fields["cursor"])}
 	delete(fields, "cursor")
 	if len(fields) > 1 { // a misspelled key must not restart the tick
-		return sqlPosition{cursor: run.Cursor}
+		return sqlPosition{cursor: text}
 	}
 	p.id, p.pages = parseSQLTag(tag)
-	kept := run.plan.Kept && p.encodeFor(run, "0") == run.Cursor // the scheduled run stored it
-	if !kept && p.encode(run) != run.Cursor {
+	kept := run.plan.Kept && p.encodeFor(run, "0") == text // the scheduled run stored it
+	if !kept && p.encode(run) != text {
 		return sqlPosition{cursor: p.cursor}
 	}
 	return p

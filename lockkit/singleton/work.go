@@ -42,14 +42,18 @@ import (
 // [Run.Commit]. After an error or a crash, the retry skips the loop. Code after the loop can therefore
 // repeat, and must read stored data, because the variables that the loop filled are empty in a retry.
 //
-// A second loop after a finished one fails the run, even if the handler ignores its error. After a
-// yield, a second loop yields too. After a failed loop, it starts again from [Run.Cursor].
+// Code before the loop runs in every call. Run a guard that returns early, or code that resets stored
+// results, only if [Run.Cursor] is empty. A guard cannot see a first page that failed after its effects.
+//
+// A second loop after a finished one fails the run, even if the handler ignores its error. So does a
+// retry wrapper that calls the finished loop again. After a yield, a second loop yields too. After a
+// failed loop, it starts again from [Run.Cursor].
 //
 // A handler that returns nil with work left still completes the tick, and causes an alert:
 //
 //   - If the run inherited a loop, finished or not, and the handler did not call it, the tick is a
 //     [Gap]. A forced rerun resumes at the loop's position, unless the loop was in a partition. To end
-//     a tick early without a gap, call Commit.
+//     a loop early without a gap, call Commit.
 //   - If a loop failed, the lock item keeps its error. So it does for an error after Commit.
 //
 // An error that the handler swallows before the first checkpoint or after the loop cannot be detected.
@@ -70,7 +74,7 @@ type worked struct {
 	verdict
 	run     *Run
 	remains plan.Remains // what the tick reports if it completes
-	// afterLoop means that run is a final handler's, and that the main handler has succeeded after a loop.
+	// afterLoop means that run follows a call of the main handler, which has succeeded after a loop.
 	afterLoop bool
 	// unrecorded means that the run did not start, so its release only undoes the acquire.
 	unrecorded bool
@@ -107,8 +111,8 @@ func (w *worker) runPlan(ctx context.Context, p plan.Plan, invalid error) worked
 		return r
 	}
 	r = w.callAndClassify(ctx, r)
-	if p.Handler == plan.MainThenFinal && r.outcome == Completed {
-		r = w.callFinal(ctx, r)
+	for r.run.plan.Handler == plan.MainThenFinal && r.outcome == Completed {
+		r = w.callNext(ctx, r)
 	}
 	if u := r.remains.Undone; u.Exists() && r.outcome == Completed && p.Kind != plan.Partition {
 		res.Gap = new(Gap(p.Gap().Join(u.Gap())))
@@ -118,9 +122,10 @@ func (w *worker) runPlan(ctx context.Context, p plan.Plan, invalid error) worked
 
 // begin returns the Run for a handler call.
 func (w *worker) begin(p plan.Plan) *Run {
+	partition, partitions := p.Share()
 	run := &Run{
-		Tick: p.Tick, Since: p.Since, Cursor: p.Cursor,
-		Partition: p.Delivery.Partition, Partitions: max(p.Parts.Count, 1), Final: p.IsFinal(),
+		Tick: p.Tick, Since: p.Since, Cursor: p.HandlerCursor(),
+		Partition: partition, Partitions: partitions, Final: p.IsFinal(),
 		Attempt: p.Delivery.Attempt, RequestID: w.request.id,
 		lease: w.lease, plan: p, transactions: w.ext.beginHandler(p, w.stop), table: w.locks.Table(), logger: w.logger, store: w.store(),
 	}
@@ -178,8 +183,8 @@ func (w *worker) callAndClassify(ctx context.Context, r worked) worked {
 	return r
 }
 
-// callFinal calls the final handler after the main handler has succeeded.
-func (w *worker) callFinal(ctx context.Context, main worked) worked {
+// callNext calls the handler that follows a successful main handler; see [plan.Plan.NextHandler].
+func (w *worker) callNext(ctx context.Context, main worked) worked {
 	if main.panicked || !main.run.transactions.Close() {
 		main.verdict = verdict{Failed, cmp.Or(main.err, txn.ErrUnresolved)}
 		return main
@@ -187,17 +192,17 @@ func (w *worker) callFinal(ctx context.Context, main worked) worked {
 	if main.err != nil {
 		w.report.res.warn("the handler failed after its Commit: " + main.err.Error())
 	}
-	p, committed := main.run.plan.ToFinal(), main.run.transactions.IsCommitted()
+	p, committed := main.run.plan.NextHandler(), main.run.transactions.IsCommitted()
 	p.Remains = main.remains
-	final := worked{run: w.begin(p)}
-	final.run.counts.of = main.run.counts.copy()
-	final.run.skips.Store(main.run.skips.Load())
-	final = w.callAndClassify(ctx, final)
-	final.afterLoop = !committed && main.run.transactions.Loop().Finished
-	if final.outcome == OutOfTime && p.Continues() && (committed || final.afterLoop) {
-		final.verdict = verdict{outcome: Continued}
+	next := worked{run: w.begin(p)}
+	next.run.counts.of = main.run.counts.copy()
+	next.run.skips.Store(main.run.skips.Load())
+	next = w.callAndClassify(ctx, next)
+	next.afterLoop = !committed && main.run.transactions.Loop().Finished
+	if next.outcome == OutOfTime && p.Continues() && (committed || next.afterLoop) {
+		next.verdict = verdict{outcome: Continued}
 	}
-	return final
+	return next
 }
 
 // call calls a handler and waits for it. It panics if the handler does not return in time.

@@ -19,6 +19,9 @@ const RetryPrefix = ResendPrefix + "skipped-"
 // IsRetry reports whether a rerun ID begins with [RetryPrefix].
 func IsRetry(rerunID string) bool { return strings.HasPrefix(rerunID, RetryPrefix) }
 
+// RetryStart is the cursor at which the main handler starts a retry of skipped items.
+const RetryStart = `{"after_item":"","skipped_only":true}`
+
 // NotListed replaces the reason of a skipped item that a retry did not find in the tick's list.
 const NotListed = "not retried, because the job no longer lists it"
 
@@ -67,7 +70,8 @@ func CursorSize(keySize int) int { return keyFields + 3*keySize }
 
 const keyFields = len(`{"after_item":"","next_item":"","skip_next":true,"skips":1000000,"before_skips":""}`)
 
-// MaxPagedCursor is the size limit of a cursor with a page token, whatever the job's MaxCursor.
+// MaxPagedCursor is the size limit of a cursor of singleton.Pages, or of one with a page token, whatever the
+// job's MaxCursor.
 const MaxPagedCursor = 4096
 
 // PageCapacity returns how many handled items fit in a cursor with the token and a key of the given

@@ -48,10 +48,28 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 		return g.From
 	}
 	if start := b.startOfSkips(ctx, tick); !start.IsZero() && start.Before(since) {
-		b.Report(fmt.Sprintf("The tick skipped items, so the rerun covers its original interval, from %s.", show.Moment(start, operator.Zone(b.Job))))
-		return start
+		return b.originalStart(start)
 	}
 	return since
+}
+
+// noStart is how an event asks for an interval without a start. Earlier releases pass it to the handler.
+func noStart() time.Time { return time.Unix(1, 0) }
+
+// originalStart reports that a rerun covers the interval in which its tick skipped items, and returns the
+// start for its event.
+func (b *Backfill) originalStart(start time.Time) time.Time {
+	const text = "The tick skipped items, so the rerun covers its original interval, "
+	if !start.Equal(noStart()) {
+		b.Report(text + "from " + show.Moment(start, operator.Zone(b.Job)) + ".")
+		return start
+	}
+	b.Report(text + "which has no start.")
+	// Without a start in the event, a function uses its default interval, and a job with After fails.
+	if spec := b.Job.Spec; b.Retries() || spec.ExpectedInterval > 0 || spec.After != "" {
+		return start
+	}
+	return time.Time{}
 }
 
 // uncoveredEnd returns the end of the interval that remains to be run. That is the tick, unless a
@@ -80,7 +98,7 @@ func (b *Backfill) startOfSkips(ctx context.Context, tick time.Time) (start time
 		if r.Token > latest.Token {
 			latest = r
 		}
-		since := cmp.Or(r.Since, time.Unix(1, 0)) // an event cannot ask for an interval without a start
+		since := cmp.Or(r.Since, noStart())
 		if len(r.Skipped) > 0 && (start.IsZero() || since.Before(start)) {
 			start = since
 		}

@@ -23,12 +23,15 @@ import (
 // sent.
 var ErrInvalidEdit = errors.New("invalid edit")
 
-// Unfinished returns the tick that the job started but did not complete. It uses the cursor,
-// the [Chain] or the last run, in that order. It returns the zero time if there is no such
+// Unfinished returns the tick that the job started but did not complete. It uses the cursor, a cleared
+// cursor, the [Chain] or the last run, in that order. It returns the zero time if there is no such
 // tick.
 func (s State) Unfinished() time.Time {
 	if s.resumesCursor() {
 		return s.CursorTick
+	}
+	if s.restart.After(s.Tick) {
+		return s.restart
 	}
 	if s.Chain != nil {
 		return s.Chain.Tick
@@ -57,9 +60,6 @@ func (s State) cursorAt(data string) wire.Cursor {
 	return c
 }
 
-// earliest is the earliest time that a gap can store.
-var earliest = time.Unix(1, 0).UTC()
-
 // start returns the start of the job's next interval. It returns zero if that interval has no
 // lower bound.
 func (s State) start() time.Time {
@@ -83,13 +83,12 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 		return c.invalid(seen, op, "the cursor has %d bytes: must be 1 to %d bytes of valid UTF-8", len(cursor), job.MaxCursorLimit)
 	case seen.rerun.Unfinished() && tick.Equal(seen.rerun.Cursor.Tick):
 		rerun := seen.rerun
-		rerun.Cursor.Data, rerun.Cursor.Wait, rerun.Cursor.Edited = cursor, wire.Wait{}, true
+		rerun.Cursor = rerun.Cursor.Edit(cursor)
+		rerun.Cursor.Wait = wire.Wait{}
 		e.set = lockkit.Item{lockkit.AttrRerun: rerun.Value()}
 		e.applied = func(s State) bool { return s.rerun.Cursor.Data == cursor }
 	case seen.Cursor != "" && tick.Equal(seen.CursorTick):
-		edited := seen.cursorAt(cursor)
-		edited.Edited = true
-		e.set = lockkit.Item{lockkit.AttrCursor: edited.Value()}
+		e.set = lockkit.Item{lockkit.AttrCursor: seen.cursorAt(seen.Cursor).Edit(cursor).Value()}
 	case seen.cursor.IsOpen():
 		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: set the cursor of one partition instead", format(seen.CursorTick))
 	case seen.Cursor != "" && !seen.showsRerun:
@@ -103,8 +102,9 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 	return c.apply(ctx, seen, e)
 }
 
-// ClearCursor removes the cursor, even if it is malformed. The next run starts the interval from
-// the beginning, so it repeats every page that was already written.
+// ClearCursor removes the cursor, even if it is malformed. The next run starts the same tick from
+// the beginning, so it repeats every page that was already written. Items keep their idempotency keys, unless
+// the cursor was malformed. If the cursor belongs to a [Rerun], ClearCursor discards that rerun.
 func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 	const op = "cursor removal"
 	if seen.cursor.IsOpen() {
@@ -113,60 +113,21 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 	if !seen.hasCursor() && len(seen.Faults) == 0 {
 		return c.invalid(seen, op, "the job has no cursor")
 	}
+	e := edit{op: op, set: lockkit.Item{}}
 	if seen.showsRerun {
-		return c.apply(ctx, seen, edit{op: op, remove: []string{lockkit.AttrRerun}, applied: func(s State) bool { return s.Rerun == nil }})
+		e.remove = []string{lockkit.AttrRerun}
+		e.applied = func(s State) bool { return s.Rerun == nil }
+		if len(seen.undone) > 0 {
+			e.set[wire.AttrUndone] = seen.undone.Discarding(seen.rerun).Value()
+		}
+		return c.apply(ctx, seen, e)
 	}
-	return c.apply(ctx, seen, edit{op: op, remove: []string{lockkit.AttrCursor}, applied: func(s State) bool { return !s.hasCursor() || s.showsRerun }})
-}
-
-// Skip marks a tick and all earlier ticks as completed without running them, and removes their
-// cursor. The tick must be due, not yet completed, and not older than the cursor's tick.
-//
-// Skip stores and returns the gap, which includes any pages that were already written. If the
-// start of the job's first interval is unknown, the returned gap has no start. If that interval
-// was attempted, the stored gap starts in 1970.
-//
-// If the tick is partitioned, the final handler does not run. Skip returns a [ChangedError] while
-// a partition is running, and waits for one lease to take over from a partition's dead holder.
-func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, error) {
-	const op = "skip"
-	if seen.partitionOf != "" {
-		return Gap{}, c.invalid(seen, op, "a single partition cannot be skipped: skip the job's tick")
+	e.remove = []string{lockkit.AttrCursor}
+	e.applied = func(s State) bool { return !s.hasCursor() || s.showsRerun }
+	if seen.resumesCursor() && seen.partitionOf == "" { // a partition gets its tick from the job's item
+		e.set[wire.AttrRestart] = attribute.Number(seen.CursorTick.UnixMilli())
 	}
-	tick = tick.UTC().Truncate(time.Millisecond)
-	if err := c.checkOutstanding(seen, op, tick); err != nil {
-		return Gap{}, err
-	}
-	if seen.resumesCursor() && tick.Before(seen.CursorTick) {
-		return Gap{}, c.invalid(seen, op, "cannot skip only up to tick %s, because a run has already saved a checkpoint for tick %s: skip that tick or a later one", format(tick), format(seen.CursorTick))
-	}
-	gap := Gap{From: seen.start(), To: tick}
-	stored := wire.Gap(gap)
-	if gap.From.IsZero() && !seen.Unfinished().IsZero() {
-		stored.From = earliest // a stored gap without a start would only mark where the first interval starts
-	}
-	if g := seen.Gap; g != nil && !g.From.IsZero() && !g.To.Before(gap.From) {
-		stored.From = g.From // The item holds only one gap, so merge adjacent gaps.
-	}
-	e := edit{
-		op:      op,
-		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(tick.UnixMilli()), lockkit.AttrGap: stored.Value()},
-		remove:  []string{lockkit.AttrStart},
-		applied: func(s State) bool { return s.Tick.Equal(tick) && s.Gap != nil && !s.Gap.To.Before(tick) },
-	}
-	if rerun := seen.hasCursor() && !seen.resumesCursor(); !rerun {
-		e.remove = append(e.remove, lockkit.AttrCursor)
-	}
-	var err error
-	if seen.cursor.IsOpen() {
-		err = c.skipOpenTick(ctx, seen, stored, e)
-	} else {
-		err = c.apply(ctx, seen, e)
-	}
-	if err != nil {
-		return Gap{}, err
-	}
-	return gap, nil
+	return c.apply(ctx, seen, e)
 }
 
 // StartFrom makes a renamed job continue where the old job stopped. It copies the old job's last
@@ -185,21 +146,21 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 		return c.invalid(seen, op, "job %s has no completed tick", quoteJob(old.Job))
 	case old.cursor.IsOpen():
 		return c.invalid(seen, op, "job %s has an unfinished partitioned tick: keep or restore that job until the tick completes, or skip the tick with `%s`",
-			quoteJob(old.Job), shell.Line("solotick", "progress", "--table", old.Table, "--skip", "--reason", "rename", "--", old.Job))
+			quoteJob(old.Job), shell.Solotick{Table: old.Table}.Command("progress", old.Job, "--skip", "--reason", "rename"))
 	case old.Held():
 		return c.invalid(seen, op, "job %s is still running: pause it and wait for the run to end", quoteJob(old.Job))
 	}
 	e := edit{
 		op: op, minToken: old.Token,
 		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(old.Tick.UnixMilli())},
-		remove:  []string{lockkit.AttrStart},
+		remove:  []string{lockkit.AttrStart, wire.AttrRestart},
 		applied: func(s State) bool { return s.Tick.Equal(old.Tick) },
 	}
 	if old.resumesCursor() {
 		e.set[lockkit.AttrCursor] = old.cursorAt(old.Cursor).Value()
 	}
 	if len(old.undone) > 0 {
-		e.set[wire.AttrUndone] = old.undone.Value()
+		e.set[wire.AttrUndone] = old.undone.Discarding(old.rerun).Value() // the rerun is not copied
 	}
 	if old.Gap != nil {
 		e.set[lockkit.AttrGap] = wire.Gap(*old.Gap).Value()
@@ -211,7 +172,7 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 
 // checkOutstanding returns an error unless the tick is due and not yet completed.
 func (c *Controls) checkOutstanding(seen State, op string, tick time.Time) error {
-	after, now := cmp.Or(seen.start(), earliest), time.Now()
+	after, now := cmp.Or(seen.start(), wire.NoStart()), time.Now()
 	// A tick that a run has started is due, even if the local clock is behind.
 	if !tick.After(after) || tick.After(now) && !tick.Equal(seen.CursorTick) {
 		return c.invalid(seen, op, "tick %s is out of range: must be after %s and not in the future", format(tick), format(after))

@@ -72,6 +72,8 @@ type State struct {
 	progress    wire.Chain      // the stored form of Chain, which edits renew
 	rerun       wire.Rerun      // the unfinished rerun in the rerun attribute, if any
 	undone      wire.UndoneList // the stored form of Undone
+	restart     time.Time       // the tick whose cursor an operator has cleared; it may be completed
+	upstreamGap wire.Gap        // the time that the upstream jobs lack
 	showsRerun  bool            // cursor is that rerun's cursor
 	chained     bool            // the job has run with FinishWithin
 	partitionOf string          // the job's name, if the lock belongs to a partition
@@ -143,6 +145,8 @@ type Rerun struct {
 	Cursor string    `json:"cursor,omitempty"`
 	Final  bool      `json:"final,omitempty"` // the main handler has finished, so Cursor belongs to the final handler
 	Done   bool      `json:"done,omitempty"`
+	// Partition is the partition that Cursor belongs to, in a retry of skipped items that visits each one.
+	Partition int `json:"partition,omitempty"`
 }
 
 // Stop asks the holder with this token to stop.
@@ -252,7 +256,7 @@ func readProgress(s *State, item lockkit.Item) {
 		addInvalid(s, "every forced rerun fails", err)
 	}
 	if at := rerun.Cursor; !at.Tick.IsZero() {
-		s.Rerun = &Rerun{ID: rerun.ID, Tick: at.Tick, Since: at.Since, Cursor: at.Data, Final: at.Final, Done: rerun.Done}
+		s.Rerun = &Rerun{ID: rerun.ID, Tick: at.Tick, Since: at.Since, Cursor: at.Data, Final: at.Final, Done: rerun.Done, Partition: at.Split.Index}
 	}
 	if rerun.Unfinished() && !rerun.InCursor {
 		s.rerun = rerun
@@ -261,6 +265,8 @@ func readProgress(s *State, item lockkit.Item) {
 		}
 	}
 	s.Cursor, s.CursorTick, s.cursor = c.Data, c.Tick, c
+	s.restart = wire.Restart(item)
+	s.upstreamGap = wire.ReadUpstream(item).Gap
 	if s.Tick.IsZero() {
 		if s.firstStart, err = wire.Start(item); err != nil {
 			addInvalid(s, "every tick fails", err)

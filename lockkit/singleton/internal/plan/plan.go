@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -40,7 +41,7 @@ const (
 	NoHandler     Handler = iota
 	Main                  // the job's handler
 	Final                 // the final handler, if the job has one
-	MainThenFinal         // both, because the run is not split into partitions; see [Plan.ToFinal]
+	MainThenFinal         // both, because the run is not split into partitions; see [Plan.NextHandler]
 )
 
 // Plan is the second half of planning: what a run does while it holds the lock.
@@ -56,17 +57,20 @@ type Plan struct {
 	First       bool      // no tick is completed yet
 	GapFrom     time.Time // if not zero, CatchUp has excluded the time from GapFrom to Since
 	Cursor      string    // the position to resume from
+	Last        string    // if Cursor is a mark, the checkpoint before it
+	Lap         wire.Lap  // belongs to Cursor
 	InLoop      bool      // a loop stored Cursor
 	Edited      bool      // an operator may have set Cursor
 	// Next is set if the interval is a backlog: an older tick that an earlier run left
 	// unfinished. Next is the tick that follows it.
 	Next time.Time
 
-	Parts     wire.Open // for Opening, Partition and Closing
-	RerunID   string    // for Rerun
-	WaitUntil time.Time // for Rerun: the end of a wait that the handler asked for in an earlier run
-	Kept      bool      // for Rerun: Cursor is the position at which an earlier run left the tick
-	Discards  time.Time // for Rerun: the tick of another rerun whose cursor this run replaces
+	Parts     wire.Open  // for Opening, Partition and Closing
+	RerunID   string     // for Rerun
+	WaitUntil time.Time  // for Rerun: the end of a wait that the handler asked for in an earlier run
+	Kept      bool       // for Rerun: Cursor is the position at which an earlier run left the tick
+	Discards  time.Time  // for Rerun: the tick of another rerun whose cursor this run replaces
+	Split     wire.Split // for Rerun: set if the rerun keeps the tick's partition count
 
 	resumesFinal bool // an earlier run has finished the main handler
 }
@@ -111,7 +115,7 @@ func (p Plan) chooseInterval(clock Clock) (Plan, error) {
 		return p, err
 	}
 	if !stored.Exists() || !stored.Tick.After(done) {
-		return p.ordinary(done, newest)
+		return p.fromStart(done, newest, clock)
 	}
 
 	// A cursor is valid only in its own interval. Suppose a job pages in key order and resumes
@@ -128,6 +132,19 @@ func (p Plan) chooseInterval(clock Clock) (Plan, error) {
 		p.Next = newest
 	}
 	return p, nil
+}
+
+// fromStart plans a run without a cursor. If an operator has cleared a cursor, its tick runs first, because
+// another tick would give the repeated items new idempotency keys.
+func (p Plan) fromStart(done, newest time.Time, clock Clock) (Plan, error) {
+	tick := wire.Restart(p.Found)
+	if !tick.After(done) || clock.Until(tick) > MaxEarly { // the attribute is outdated or invalid
+		tick = newest
+	}
+	if tick.Before(newest) {
+		p.Next = newest
+	}
+	return p.ordinary(done, tick)
 }
 
 // ordinary plans the interval from the last completed tick to the given tick, limited by CatchUp.
@@ -149,40 +166,11 @@ func (p Plan) ordinary(done, tick time.Time) (Plan, error) {
 	return p, nil
 }
 
-// rerun plans a forced run of a completed tick. The tick's original interval is no longer known.
-func (p Plan) rerun() (Plan, error) {
-	stored, err := wire.ReadRerun(p.Found)
-	if err != nil {
-		return p, fmt.Errorf("singleton: %w", err)
-	}
-	at, since := stored.Cursor, p.Delivery.Since.Truncate(time.Millisecond)
-	p.Kind, p.Tick, p.RerunID = Rerun, p.Delivery.Time, p.Delivery.Rerun
-	if p.Since = since; since.IsZero() {
-		p.Since = lookBack(p.Tick, p.Spec.ExpectedInterval)
-	}
-	same := p.RerunID == stored.ID
-	if p.RerunID == "" {
-		same = since.IsZero() || !at.HasSince || at.Since.Equal(since)
-	}
-	switch {
-	case same && p.RerunID != "" && (at.Tick.After(p.Tick) || at.Tick.Equal(p.Tick) && stored.Done):
-		return p, AlreadyDone(p.Tick, p.Tick, nil)
-	case !stored.Unfinished():
-	case same && at.Tick.Equal(p.Tick):
-		p = p.resume(at)
-		p.RerunID, p.WaitUntil = stored.ID, at.Wait.End(time.Time{})
-		return p, nil
-	default:
-		p.Discards = at.Tick
-	}
-	return p.resumeUndone(), nil
-}
-
 // resume continues from a cursor. It restores the interval start and gap that were stored with
 // the cursor, even if a setting such as CatchUp has changed since.
 func (p Plan) resume(c wire.Cursor) Plan {
-	p.Cursor, p.InLoop = c.Data, storedByLoop(c.Data, c.Loop)
-	p.Edited = c.Edited || !c.Loop
+	p = p.inherit(c)
+	p.Split = c.Split
 	p.Undone = cmp.Or(p.Undone, c.Left)
 	if c.Final {
 		p.Handler, p.resumesFinal = Final, true
@@ -190,6 +178,16 @@ func (p Plan) resume(c wire.Cursor) Plan {
 	if c.HasSince {
 		p.Since, p.GapFrom = c.Since, c.GapFrom
 	}
+	return p
+}
+
+// inherit takes the position from a cursor.
+func (p Plan) inherit(c wire.Cursor) Plan {
+	p.Cursor = c.Data
+	p.Last = c.Last
+	p.Lap = c.Lap
+	p.InLoop = storedByLoop(c.Data, c.Loop)
+	p.Edited = c.Edited || !c.Loop
 	return p
 }
 
@@ -201,10 +199,9 @@ func (p Plan) choosePartitions(stored wire.Cursor) (Plan, error) {
 		// The bounds come from the job's cursor, and the position from the partition's own cursor.
 		p = Plan{Claim: p.Claim, Found: p.Found, Kind: Partition, Handler: Main, Since: p.Open.Since, Tick: p.Open.Tick, Parts: p.Open.Open}
 		if !stored.Tick.Equal(p.Tick) {
-			stored = wire.Cursor{Data: p.Parts.Inherited, Loop: p.Open.Loop, Edited: p.Open.Edited}
+			stored = wire.Cursor{Data: p.Parts.Inherited, Last: p.Open.Last, Loop: p.Open.Loop, Edited: p.Open.Edited}
 		}
-		p.Cursor, p.InLoop = stored.Data, storedByLoop(stored.Data, stored.Loop)
-		p.Edited = stored.Edited || !stored.Loop
+		p = p.inherit(stored)
 	case stored.IsOpen() && (!p.Chained || p.Spec.Partitions == 0):
 		return p, tickOpenError(stored, p.Spec)
 	case p.Handler == Final:
@@ -230,10 +227,26 @@ func (p Plan) choosePartitions(stored wire.Cursor) (Plan, error) {
 	return p, nil
 }
 
-// ToFinal returns the plan for the second handler of a MainThenFinal run.
-func (p Plan) ToFinal() Plan {
-	p.Handler, p.Cursor, p.InLoop, p.Kept = Final, "", false, false
-	return p
+// Share returns the partition that the handler sees, and the number of partitions.
+func (p Plan) Share() (index, count int) {
+	if p.Kind == Rerun {
+		return p.Split.Index, max(p.Split.Count, 1)
+	}
+	return p.Delivery.Partition, max(p.Parts.Count, 1)
+}
+
+// LastCheckpoint returns the newest position that the run has inherited, even if a mark has replaced it.
+func (p Plan) LastCheckpoint() string {
+	return wire.Cursor{Data: p.Cursor, Last: p.Last}.LastCheckpoint()
+}
+
+// HandlerCursor returns the cursor that the handler sees. Handlers parse it as JSON, and reset their results
+// if it is empty, so a mark appears as the last checkpoint or as null. Loops must not resume from that value.
+func (p Plan) HandlerCursor() string {
+	if itemloop.IsMark(p.Cursor) {
+		return cmp.Or(p.Last, "null")
+	}
+	return p.Cursor
 }
 
 // IsFinal reports whether the run is the final step of its tick.

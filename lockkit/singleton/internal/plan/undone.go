@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -87,7 +88,11 @@ func (p Plan) resumeUndone() Plan {
 	}
 	p.Since = u.Since
 	if u.Resumes && !p.resends() && !strings.HasPrefix(p.RerunID, itemloop.RestartPrefix) {
-		p = p.resume(wire.Cursor{Data: u.Cursor, Final: u.Final, Loop: true})
+		at := wire.Cursor{Data: u.Cursor, Last: u.Last, Final: u.Final, Loop: true}
+		if u.Final { // the main handler does not run, so its results are still those of the partitions
+			at.Split.Count = cmp.Or(u.Partitions, p.Spec.Partitions)
+		}
+		p = p.resume(at)
 		p.Kept = true
 	}
 	return p
@@ -104,20 +109,55 @@ func (p Plan) Uncalled(now time.Time) wire.Undone {
 		return wire.Undone{}
 	}
 	if p.InLoop {
-		return wire.Undone{
-			Since: p.Since, Tick: p.Tick, At: now, Ticks: 1, Cursor: p.Cursor, Final: p.Handler == Final,
-			Partitioned: p.Kind == Partition, Partition: p.Delivery.Partition,
-			// A rerun has no partitions, and the next one has other idempotency keys than a resend. It also
-			// removes an upstream gap, whose data the earlier pages lack.
-			Resumes: p.Kind != Partition && (!p.resends() || retry) && !itemloop.IsRefused(p.Cursor) && p.upstreamGap() == (wire.Gap{}),
-		}
+		return p.leftAtCursor(now)
 	}
 	// A rerun that starts from the first page has no position, but the tick is known to have a loop.
 	if u := wire.ReadUndone(p.Found).Of(p.Tick); u.Exists() && p.covers() && p.Cursor == "" && u.Final == (p.Handler == Final) {
 		u.At = now
+		u.Skipped = false
+		if u.Final {
+			_, u.Partitions = p.Share()
+		}
 		return u
 	}
 	return wire.Undone{}
+}
+
+// leftAtCursor describes the work of a loop that the run has inherited and not called.
+func (p Plan) leftAtCursor(now time.Time) wire.Undone {
+	u := wire.Undone{Since: p.Since, Tick: p.Tick, At: now, Ticks: 1, Cursor: p.Cursor, Last: p.Last, Final: p.Handler == Final}
+	index, count := p.Share()
+	if u.Final {
+		u.Partitions = count
+	} else if p.Kind == Partition || count > 1 {
+		u.Partitioned = true
+		u.Partition = index
+	}
+	// A forced rerun calls the main handler without partitions, and has other idempotency keys than a resend.
+	// It also removes an upstream gap, whose data the earlier pages lack.
+	sameKeys := !p.resends() || itemloop.IsRetry(p.RerunID)
+	u.Resumes = !u.Partitioned && sameKeys && !itemloop.IsRefused(p.Cursor) && p.upstreamGap() == wire.Gap{}
+	return u
+}
+
+// withDiscard returns the list after the run has replaced another rerun's cursor, if it does.
+func (p Plan) withDiscard(list wire.UndoneList) wire.UndoneList {
+	if p.Discards.IsZero() {
+		return list
+	}
+	discarded, _ := wire.ReadRerun(p.Found) // planning has read it
+	return list.Discarding(discarded)
+}
+
+// storeDiscard updates the undone attribute in a write that stores a position.
+func (p Plan) storeDiscard(add *wire.Addition) {
+	if p.Discards.IsZero() {
+		return
+	}
+	known := wire.ReadUndone(p.Found)
+	if list := p.withDiscard(known); !slices.Equal(list, known) {
+		add.Put(wire.AttrUndone, list.Value())
+	}
 }
 
 // storeUndone makes the write that completes a tick update the undone attribute. A partition lists only
@@ -134,6 +174,7 @@ func (p Plan) storeUndone(add *wire.Addition) {
 	if p.Undone.Exists() {
 		list = list.Add(p.Undone)
 	}
+	list = p.withDiscard(list)
 	switch {
 	case slices.Equal(list, known):
 	case len(list) == 0:

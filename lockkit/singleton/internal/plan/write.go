@@ -17,7 +17,11 @@ type Note struct {
 	Skips     *wire.Skips // nil if unchanged
 	WaitUntil time.Time   // zero unless the handler has asked to wait
 	MaxCursor int         // if it exceeds the job's setting, the size limit of the position
-	Loop      bool        // the position is a loop's; package txn sets it
+	Lap       wire.Lap
+
+	// Package txn sets these fields.
+	Loop bool   // the position is a loop's
+	Last string // if the position is a mark, the checkpoint before it
 }
 
 // Checkpoint makes a write store the position in the run's interval.
@@ -28,6 +32,8 @@ func (p Plan) Checkpoint(add *wire.Addition, position string, note Note, now tim
 	p.StoreIgnored(add, p.Handler == Final)
 	c := p.cursorAt(position)
 	c.Loop = note.Loop
+	c.Last = note.Last
+	c.Lap = note.Lap
 	c.Wait = wire.Wait{Until: note.WaitUntil, Asked: now}
 	if p.Renewed.After(now) { // the operator's clock is ahead
 		c.Wait.Asked = p.Renewed
@@ -36,6 +42,7 @@ func (p Plan) Checkpoint(add *wire.Addition, position string, note Note, now tim
 		c.Saved = now // so that status can show when the job last made progress
 	}
 	p.storeCursor(add, &c)
+	p.storeDiscard(add)
 }
 
 // Commit makes a write finish the handler's work. [Plan.CheckCommit] mirrors its condition.
@@ -44,7 +51,9 @@ func (p Plan) Commit(add *wire.Addition) {
 	case p.Kind == Tickless:
 		return
 	case p.Handler == MainThenFinal: // only the final handler completes the interval
-		p.storeCursor(add, new(p.ToFinal().cursorAt("")))
+		next := p.NextHandler()
+		p.storeCursor(add, new(next.cursorAt(next.Cursor)))
+		p.storeDiscard(add)
 		return
 	case p.Kind != Rerun:
 		older := "attribute_not_exists(#tick) OR #tick < :tick"
@@ -81,6 +90,9 @@ func (p Plan) Complete(add *wire.Addition) {
 	p.storeGap(add)
 	p.StoreIgnored(add, true)
 	add.Delete(lockkit.AttrStart)
+	if restart := wire.Restart(p.Found); !restart.IsZero() && !restart.After(p.NewestDone()) {
+		add.Delete(wire.AttrRestart)
+	}
 	if p.Spec.FinishWithin == 0 && p.Found[lockkit.AttrChain] != nil && p.Kind != Rerun { // the job no longer uses FinishWithin
 		add.Delete(lockkit.AttrChain)
 		add.Delete(lockkit.AttrRetry)
@@ -145,7 +157,10 @@ func (p Plan) NewestDone() time.Time {
 // that the partitions can start.
 func (p Plan) OpenTick(add *wire.Addition, token int64) {
 	c := p.cursorAt("")
-	c.Open.Floor, c.Loop, c.Edited = token, p.InLoop, p.Edited && p.InLoop
+	c.Open.Floor = token
+	c.Loop = p.InLoop
+	c.Edited = p.Edited && p.InLoop
+	c.Last = p.Last
 	p.storeCursor(add, &c)
 }
 
@@ -154,7 +169,9 @@ func (p Plan) cursorAt(position string) wire.Cursor {
 	if p.Kind == Opening || p.Kind == Closing {
 		c.Open = p.Parts
 	} else {
-		c.Final, c.Left = p.Handler == Final, p.Undone
+		c.Final = p.Handler == Final
+		c.Left = p.Undone
+		c.Split = p.Split
 	}
 	return c
 }

@@ -3,6 +3,7 @@
 package txn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,14 +107,15 @@ type Sequence struct {
 	cancel context.CancelCauseFunc // cancels the handler's context
 	queue  chan struct{}           // semaphore that allows one Commit or Checkpoint at a time
 
-	mu      sync.Mutex // guards the fields below
-	stopped error      // the stop request, or nil
-	phase   runPhase
-	last    transaction // the latest Commit or Checkpoint that begin accepted
-	active  bool        // the last call is inside Lease.Transact
-	known   int64       // sequence number of the last transaction that succeeded
-	shown   int64       // sequence number last read from the lock item under this lease
-	cursor  string      // cursor of the newest applied Checkpoint before last
+	mu       sync.Mutex // guards the fields below
+	stopped  error      // the stop request, or nil
+	phase    runPhase
+	last     transaction // the latest Commit or Checkpoint that begin accepted
+	active   bool        // the last call is inside Lease.Transact
+	known    int64       // sequence number of the last transaction that succeeded
+	shown    int64       // sequence number last read from the lock item under this lease
+	cursor   string      // cursor of the newest applied Checkpoint before last
+	position string      // like cursor, but never a mark
 
 	// The errors from Commit and from the latest Checkpoint. If either call failed, the tick
 	// stays incomplete even if the handler returns nil.
@@ -236,6 +238,12 @@ func (t *Sequence) begin(tx *transaction) error {
 	}
 	if t.last.state == txApplied {
 		t.cursor = t.last.cursor
+		if !t.last.mark {
+			t.position = t.cursor
+		}
+	}
+	if tx.mark {
+		tx.note.Last = cmp.Or(t.position, t.plan.LastCheckpoint())
 	}
 	step++ // never reuse a failed call's step, because a delayed copy of that call may still be applied
 	t.last, t.active = transaction{commit: tx.commit, mark: tx.mark, cursor: tx.cursor, note: tx.note, step: step, state: txPreparing}, true

@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -20,6 +21,9 @@ const (
 	keyCursorLoop  = "loop"  // BOOL, true; optional
 	keyCursorEdit  = "edit"  // BOOL, true; optional
 	keyCursorLeft  = "left"  // M, an Undone; optional
+	keyCursorLast  = "last"  // S; optional
+	keySplitCount  = "count" // N; optional
+	keySplitIndex  = "index" // N; optional
 	keyWaitUntil   = "wait"  // N, Unix ms; optional
 	keyWaitAsked   = "asked" // N, Unix ms; present with keyWaitUntil
 )
@@ -46,10 +50,40 @@ type Cursor struct { //nolint:recvcheck // only decoding takes a pointer
 	// Edited is set if an operator has replaced that text. Earlier releases remove Loop instead.
 	Edited bool
 
+	// Last is the checkpoint that a mark in Data has replaced, if there was one. The mark stays in Data,
+	// because earlier releases would resume from a checkpoint there.
+	Last  string
+	Lap   Lap
+	Split Split
+
 	Saved time.Time // when the checkpoint was sent; set only with FinishWithin
 	Open  Open      // set if the tick runs as partitions
 	Wait  Wait
 }
+
+// Split is the partition of a rerun that keeps its tick's partition count. Count is zero in any other run.
+type Split struct{ Index, Count int }
+
+func (s Split) encode(m lockkit.Item) {
+	putCount(m, keySplitCount, s.Count)
+	putCount(m, keySplitIndex, s.Index)
+}
+
+// decodeSplit returns the zero value for a malformed split.
+func decodeSplit(m lockkit.Item) Split {
+	s := Split{Index: count(m[keySplitIndex]), Count: partitionCount(m[keySplitCount])}
+	if s.Index >= s.Count {
+		return Split{}
+	}
+	return s
+}
+
+// AttrRestart holds the tick whose cursor an operator has cleared, so that the next run has the same tick
+// and idempotency keys. Earlier releases ignore it.
+const AttrRestart = "restart"
+
+// Restart returns the tick in [AttrRestart], or zero. The tick may already be completed.
+func Restart(item lockkit.Item) time.Time { return readTime(item[AttrRestart]) }
 
 // MaxWait is the longest wait that a handler can ask for.
 const MaxWait = 24 * time.Hour
@@ -75,6 +109,27 @@ func (w Wait) End(first time.Time) time.Time {
 // Exists reports whether the cursor records any progress.
 func (c Cursor) Exists() bool { return c.Data != "" || c.Final || c.IsOpen() }
 
+// LastCheckpoint returns the newest position, even if a mark has replaced it.
+func (c Cursor) LastCheckpoint() string {
+	if itemloop.IsMark(c.Data) {
+		return c.Last
+	}
+	return c.Data
+}
+
+// Edit returns the cursor after an operator has replaced its text. It forgets the lap, because a list that
+// restarts returns its tokens again.
+func (c Cursor) Edit(data string) Cursor {
+	c.Last = c.LastCheckpoint()
+	if !itemloop.IsMark(data) {
+		c.Last = ""
+	}
+	c.Data = data
+	c.Edited = true
+	c.Lap = Lap{}
+	return c
+}
+
 // Value encodes the cursor.
 func (c Cursor) Value() types.AttributeValue {
 	m := lockkit.Item{keyCursorTick: attribute.Number(c.Tick.UnixMilli()), keyCursorData: attribute.String(c.Data)}
@@ -86,6 +141,9 @@ func (c Cursor) Value() types.AttributeValue {
 	}
 	putFlag(m, keyCursorLoop, c.Loop)
 	putFlag(m, keyCursorEdit, c.Edited)
+	putText(m, keyCursorLast, c.Last)
+	c.Lap.encode(m)
+	c.Split.encode(m)
 	if c.Left.Exists() {
 		m[keyCursorLeft] = c.Left.value()
 	}
@@ -124,6 +182,9 @@ func decodeCursor(v types.AttributeValue) (Cursor, error) {
 	c := Cursor{Tick: readTime(m.Value[keyCursorTick]), Saved: readTime(m.Value[keyCursorSaved])}
 	c.Loop, c.Left = m.Value[keyCursorLoop] != nil, decodeUndone(m.Value[keyCursorLeft])
 	c.Edited = m.Value[keyCursorEdit] != nil
+	c.Last, _ = attribute.Text(m.Value[keyCursorLast])
+	c.Lap = decodeLap(m.Value)
+	c.Split = decodeSplit(m.Value)
 	c.Wait = Wait{Until: readTime(m.Value[keyWaitUntil]), Asked: readTime(m.Value[keyWaitAsked])}
 	if c.Tick.IsZero() {
 		return Cursor{}, invalidCursor(keyCursorTick, m.Value[keyCursorTick], expectedTime)

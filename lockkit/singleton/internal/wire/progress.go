@@ -83,6 +83,10 @@ type Gap struct {
 	To   time.Time
 }
 
+// NoStart returns the time that stands for the start of an interval without a lower bound, in a stored gap or
+// an event. There, the zero time has another meaning.
+func NoStart() time.Time { return time.Unix(1, 0).UTC() }
+
 // A gap is stored as one number: From in Unix seconds, followed by To in ten digits. A map
 // could push the item over 1 KB.
 const gapDigits = 10

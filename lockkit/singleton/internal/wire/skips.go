@@ -16,6 +16,9 @@ import (
 // AttrSkipped holds the items that a loop has skipped.
 const AttrSkipped = "skipped"
 
+// keySkippedPartitions is short, because every skipped item has it.
+const keySkippedPartitions = "p"
+
 // skipsLifetime is how long skipped items stay on the lock item after the latest change. They make
 // every write of the lock more expensive, and the history has a copy.
 const skipsLifetime = 24 * time.Hour
@@ -48,9 +51,9 @@ func (s Skips) Value() types.AttributeValue {
 func skippedValue(items []events.SkippedItem) types.AttributeValue {
 	list := make([]types.AttributeValue, len(items))
 	for i, item := range items {
-		list[i] = &types.AttributeValueMemberM{Value: lockkit.Item{
-			KeyRunTick: timeValue(item.Tick), "k": attribute.String(item.Key), keyError: attribute.String(item.Reason),
-		}}
+		entry := lockkit.Item{KeyRunTick: timeValue(item.Tick), "k": attribute.String(item.Key), keyError: attribute.String(item.Reason)}
+		putCount(entry, keySkippedPartitions, item.Partitions)
+		list[i] = &types.AttributeValueMemberM{Value: entry}
 	}
 	return &types.AttributeValueMemberL{Value: list}
 }
@@ -69,7 +72,10 @@ func readSkipped(v types.AttributeValue) (items []events.SkippedItem) {
 	if list, ok := v.(*types.AttributeValueMemberL); ok {
 		for _, v := range list.Value {
 			entry := mapOf(v)
-			items = append(items, events.SkippedItem{Tick: readTime(entry[KeyRunTick]), Key: text(entry["k"]), Reason: text(entry[keyError])})
+			items = append(items, events.SkippedItem{
+				Tick: readTime(entry[KeyRunTick]), Key: text(entry["k"]), Reason: text(entry[keyError]),
+				Partitions: partitionCount(entry[keySkippedPartitions]),
+			})
 		}
 	}
 	return items
@@ -105,7 +111,10 @@ func (s Skips) Of(tick time.Time) (items []events.SkippedItem) {
 func (s Skips) Add(tick time.Time, total int, now time.Time, items ...events.SkippedItem) Skips {
 	all := slices.Clone(s.Items)
 	for _, item := range items {
-		all = append(all, events.SkippedItem{Tick: tick, Key: itemloop.RecordedKey(item.Key, events.MaxSkippedText), Reason: cut.Short(item.Reason, MaxError)})
+		all = append(all, events.SkippedItem{
+			Tick: tick, Key: itemloop.RecordedKey(item.Key, events.MaxSkippedText), Reason: cut.Short(item.Reason, MaxError),
+			Partitions: item.Partitions,
+		})
 	}
 	s.Items, s.Total, s.Tick, s.Changed = all[max(len(all)-events.MaxSkipped, 0):], s.Total+total, tick, now
 	return s
@@ -122,6 +131,41 @@ func (s Skips) Without(tick time.Time, key string) (_ Skips, listed bool) {
 // Retries reports whether an item awaits the retry.
 func (s Skips) Retries(tick time.Time, key string) bool {
 	return slices.ContainsFunc(s.Retry, isItem(tick, key))
+}
+
+// RetryPartitions returns the partition count of the items that await the retry, or 0 if it is unknown.
+func (s Skips) RetryPartitions() int {
+	for _, item := range s.Retry {
+		if item.Partitions > 0 {
+			return item.Partitions
+		}
+	}
+	return 0
+}
+
+// WithPartitions returns s with a new partition count for the items of a tick. It reports whether that
+// changes any.
+func (s Skips) WithPartitions(tick time.Time, partitions int) (_ Skips, changed bool) {
+	s.Items = slices.Clone(s.Items)
+	for i, item := range s.Items {
+		if item.Tick.Equal(tick) && item.Partitions != partitions {
+			s.Items[i].Partitions = partitions
+			changed = true
+		}
+	}
+	return s, changed
+}
+
+// WithoutEndedRetry returns s without its selection, unless the job's latest rerun is that retry and is
+// unfinished. It reports whether that changes s.
+func (s Skips) WithoutEndedRetry(jobItem lockkit.Item) (_ Skips, changed bool) {
+	rerun, _ := ReadRerun(jobItem) // a retry cannot resume from an invalid attribute
+	if s.RetryID == "" || (rerun.ID == s.RetryID && !rerun.Done) {
+		return s, false
+	}
+	s.Retry = nil
+	s.RetryID = ""
+	return s, true
 }
 
 // Unretried returns s with a new reason for the items that still await the retry.

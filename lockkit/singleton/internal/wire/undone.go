@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -29,7 +30,9 @@ type Undone struct {
 	At          time.Time // when the tick completed
 
 	Cursor      string // the loop's position
+	Last        string // see [Cursor.Last]
 	Final       bool   // the loop belongs to the final handler
+	Partitions  int    // with Final, the count that the handler saw; earlier releases store none
 	Partitioned bool
 	Partition   int  // the lowest partition that left its loop
 	Resumes     bool // a forced rerun starts at Cursor
@@ -49,7 +52,7 @@ func (u Undone) Gap() Gap {
 	if !u.Exists() {
 		return Gap{}
 	}
-	return Gap{From: cmp.Or(u.Since, time.Unix(1, 0).UTC()), To: u.Tick}
+	return Gap{From: cmp.Or(u.Since, NoStart()), To: u.Tick}
 }
 
 func (u Undone) value() types.AttributeValue {
@@ -60,6 +63,8 @@ func (u Undone) value() types.AttributeValue {
 	putFlag(m, keyFinalData, u.Final)
 	putFlag(m, "resumes", u.Resumes)
 	putFlag(m, "skip", u.Skipped)
+	putText(m, keyCursorLast, u.Last)
+	putCount(m, keySplitCount, u.Partitions)
 	if u.Partitioned {
 		m["part"] = attribute.Number(int64(u.Partition))
 	}
@@ -77,6 +82,8 @@ func decodeUndone(v types.AttributeValue) Undone {
 		return Undone{}
 	}
 	u.Cursor, _ = attribute.Text(m[keyCursorData])
+	u.Last, _ = attribute.Text(m[keyCursorLast])
+	u.Partitions = partitionCount(m[keySplitCount])
 	u.Resumes = m["resumes"] != nil && u.Cursor != ""
 	u.Skipped = m["skip"] != nil
 	return u
@@ -116,6 +123,22 @@ func (l UndoneList) Of(tick time.Time) Undone {
 	return Undone{}
 }
 
+// Discarding returns the list for a write that discards a rerun. If the rerun has moved from the position
+// that its tick has kept, the next rerun repeats pages, so the entry no longer resumes.
+func (l UndoneList) Discarding(r Rerun) UndoneList {
+	if !r.Unfinished() || itemloop.IsRetry(r.ID) { // a retry of skipped items has a separate position
+		return l
+	}
+	l = slices.Clone(l)
+	for i, u := range l {
+		moved := u.Cursor != r.Cursor.Data || u.Final != r.Cursor.Final
+		if u.Tick.Equal(r.Cursor.Tick) && moved {
+			l[i].Resumes = false
+		}
+	}
+	return l
+}
+
 // Add returns a copy of l with u, which replaces the entry for the same tick. If the list is full, its
 // two oldest entries become one, which has no position to resume from.
 func (l UndoneList) Add(u Undone) UndoneList {
@@ -129,6 +152,7 @@ func (l UndoneList) Add(u Undone) UndoneList {
 	l[1] = Undone{
 		Since: slices.MinFunc([]time.Time{a.Since, b.Since}, time.Time.Compare), Tick: b.Tick,
 		At: slices.MaxFunc([]time.Time{a.At, b.At}, time.Time.Compare), Ticks: a.Ticks + b.Ticks,
+		Skipped: a.Skipped && b.Skipped,
 	}
 	return l[1:]
 }

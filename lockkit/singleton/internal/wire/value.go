@@ -9,6 +9,8 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // maxText limits stored strings that appear in errors, logs and events, in bytes. Other
@@ -79,6 +81,28 @@ func count(v types.AttributeValue) int {
 		return 0
 	}
 	return int(n)
+}
+
+// partitionCount decodes a number of partitions. It returns 0 for an invalid value.
+func partitionCount(v types.AttributeValue) int {
+	if n := count(v); n <= job.MaxPartitions {
+		return n
+	}
+	return 0
+}
+
+// putCount encodes a number, unless it is zero.
+func putCount(m lockkit.Item, key string, n int) {
+	if n != 0 {
+		m[key] = attribute.Number(int64(n))
+	}
+}
+
+// putText encodes a string, unless it is empty.
+func putText(m lockkit.Item, key, s string) {
+	if s != "" {
+		m[key] = attribute.String(s)
+	}
 }
 
 // mapOf returns the entries of a map, or nil for any other value.

@@ -1,0 +1,92 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+)
+
+// This file plans forced runs of completed ticks, including retries of skipped items.
+
+// rerun plans a forced run of a completed tick. The tick's original interval is no longer known.
+func (p Plan) rerun() (Plan, error) {
+	stored, err := wire.ReadRerun(p.Found)
+	if err != nil {
+		return p, fmt.Errorf("singleton: %w", err)
+	}
+	at, since := stored.Cursor, p.Delivery.Since.Truncate(time.Millisecond)
+	p.Kind = Rerun
+	p.Tick = p.Delivery.Time
+	p.RerunID = p.Delivery.Rerun
+	if since.Equal(wire.NoStart()) {
+		since = time.Time{}
+	} else {
+		p.Since = cmp.Or(since, lookBack(p.Tick, p.Spec.ExpectedInterval))
+	}
+	same := p.RerunID == stored.ID
+	if p.RerunID == "" {
+		same = since.IsZero() || !at.HasSince || at.Since.Equal(since)
+	}
+	passed := at.Tick.After(p.Tick) || (at.Tick.Equal(p.Tick) && stored.Done)
+	switch {
+	case same && p.RerunID != "" && passed:
+		return p, AlreadyDone(p.Tick, p.Tick, nil)
+	case !stored.Unfinished():
+	case same && at.Tick.Equal(p.Tick):
+		p = p.resume(at)
+		p.RerunID = stored.ID
+		p.WaitUntil = at.Wait.End(time.Time{})
+		return p.planRetry(), nil
+	default:
+		p.Discards = at.Tick
+	}
+	return p.resumeUndone().planRetry(), nil
+}
+
+// planRetry gives a retry of skipped items its partitions and its first position. That position is never
+// empty, because a handler may reset its results at an empty cursor.
+//
+// A final handler combines the results of the partitions that the tick was split into. The retry therefore
+// keeps their count, and visits each partition so that the main handler updates the right result.
+func (p Plan) planRetry() Plan {
+	if !itemloop.IsRetry(p.RerunID) {
+		return p
+	}
+	if p.HasFinal && p.Split.Count == 0 {
+		p.Split.Count = cmp.Or(wire.ReadSkips(p.Found).RetryPartitions(), p.Spec.Partitions, 1)
+		if p.Handler != Final && p.Split.Count > 1 {
+			// An earlier release stores no count, and its position is not valid in a partition. Starting
+			// again repeats no item, because handled items have left the selection.
+			p = p.startAt("")
+		}
+	}
+	if p.Handler != Final && p.Cursor == "" {
+		return p.startAt(itemloop.RetryStart)
+	}
+	return p
+}
+
+// NextHandler returns the plan for the handler call that follows the main handler of a MainThenFinal run.
+// That is the final handler, unless a retry of skipped items has another partition.
+func (p Plan) NextHandler() Plan {
+	p.Split.Index++
+	if p.Split.Index < p.Split.Count {
+		return p.startAt(itemloop.RetryStart)
+	}
+	p.Split.Index = 0
+	p.Handler = Final
+	return p.startAt("")
+}
+
+// startAt replaces the position that the run has inherited.
+func (p Plan) startAt(position string) Plan {
+	p.Cursor = position
+	p.Last = ""
+	p.Lap = wire.Lap{}
+	p.InLoop = false
+	p.Kept = false
+	return p
+}
