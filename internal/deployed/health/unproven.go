@@ -45,7 +45,7 @@ func (r Report) withUnproven(now time.Time) Report {
 	case s.Chain != nil && r.Failure != "" && Failed(Worst(s, now).State, now): // the earlier code failed
 		r.Failure += "; " + noRun + ", so the observer invokes it only once; if that starts no run, " + suspicion
 	case s.Chain != nil && r.Failure != "":
-		r.Failure = noRun + ", so " + suspicion + ", and the observer does not invoke it again for this tick" + remedy
+		r.Failure = noRun + ", so " + suspicion + ", and the observer does not invoke it again until the next tick or `resume`" + remedy
 	case !missed.IsZero() && r.Failure == "":
 		r.Failure = noRun + ", so " + suspicion + ", or tick " + formatTime(missed) + " was not delivered; the observer does not start that tick" + remedy
 	default:

@@ -22,7 +22,8 @@ import (
 // guard invokes a function whose code may take no lock, as after a rollback. Such code does all its
 // work at each invocation and leaves no record, so it looks like a function that failed to start.
 // Until a run has acquired the lock since the last deployment, the function therefore gets only one
-// invocation for each tick. [health.Assess] reports the job as failing.
+// invocation for each FinishWithin period, which a new tick or an operator's resume starts.
+// [health.Assess] reports the job as failing.
 //
 // A guard serves one event or check, which can invoke several partitions.
 type guard struct {
@@ -42,6 +43,19 @@ type lastInvocation struct {
 	At   time.Time `json:"at"`
 	// Unread is set if a run's event prompted the invocation, so the function was not read first.
 	Unread bool `json:"unread,omitempty"`
+}
+
+// usedTrial reports whether the invocation was for the same tick, code and FinishWithin period. The
+// tick alone is not enough, because an unfinished tick stays the same while newer ticks wait for it.
+func (l lastInvocation) usedTrial(j catalog.Job, lock control.State, tick time.Time) bool {
+	if !l.Tick.Equal(tick) || l.At.Before(j.Deployed) {
+		return false
+	}
+	if lock.Chain == nil {
+		return true
+	}
+	started := lock.Chain.Started // in the future during a wait
+	return !started.After(l.At) || started.After(time.Now())
 }
 
 func (d *installationJobs) invocationKey(j catalog.Job) string {
@@ -66,7 +80,7 @@ func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
 	return err
 }
 
-// decide sets g.proven, or else reports whether the tick's one invocation is still available. If the
+// decide sets g.proven, or else reports whether the period's one invocation is still available. If the
 // job may be invoked, decide records the invocation first.
 func (g *guard) decide(ctx context.Context, tick events.Tick) (trial bool, _ error) {
 	key := g.jobs.invocationKey(g.job)
@@ -88,7 +102,8 @@ func (g *guard) decide(ctx context.Context, tick events.Tick) (trial bool, _ err
 		case noRecord, tick.Partitioned, isQualified(j): // otherwise stale settings cost only the tick's one invocation
 			j = g.refreshed(ctx, time.Now())
 		}
-		if g.proven = !health.Unproven(j, lock); !g.proven && last.Tick.Equal(tick.Time) && !last.At.Before(j.Deployed) {
+		g.proven = !health.Unproven(j, lock)
+		if !g.proven && last.usedTrial(j, lock, tick.Time) {
 			return false, nil
 		}
 	}
