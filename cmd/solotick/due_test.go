@@ -45,7 +45,7 @@ func testRunDueAsksAndRunsOnce(t *testing.T) {
 	w.stdin = "n\n"
 	w.want(exitFailed, "run --due", "canceled")
 	w.stdin = "y\n"
-	w.want(exitFailed, "run --due", "disk full", "2 jobs: 1 completed or continuing, 1 failed, 0 not run.")
+	w.want(exitFailed, "run --due", "disk full", "3 jobs: 1 completed or continuing, 1 failed, 1 not run.")
 	w.want(exitOK, "status export --json", `"done_tick": "`+tick.Format(time.RFC3339))
 	w.want(exitOK, "history export", "operator: run", "--due")
 

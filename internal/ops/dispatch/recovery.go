@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
@@ -17,6 +18,7 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -34,7 +36,13 @@ type DueTick struct {
 	job   health.Job
 	event events.Tick
 	delay time.Duration // until Lambda no longer retries the trigger's event
+	// offered is set if the tick has passed every check, except that it may have run without the lock.
+	offered bool
 }
+
+// Offered reports whether the tick can run if an operator knows that the job was neither bypassed nor
+// rolled back. The operator confirms that by passing the tick to [RunDue].
+func (d DueTick) Offered() bool { return d.offered }
 
 // Name returns the job's name for messages.
 func (d DueTick) Name() string { return d.job.Name() }
@@ -48,7 +56,7 @@ func (d DueTick) Due() string {
 }
 
 // DueTicks returns the jobs whose newest due tick is not completed. A tick can run if its Reason is
-// empty. DueTicks fails if a lock cannot be read.
+// empty, or if it is [DueTick.Offered]. DueTicks fails if a lock cannot be read.
 func DueTicks(ctx context.Context, c *operator.Client, jobs []health.Job) (all []DueTick, _ error) {
 	if c.Stack == "" {
 		return nil, errors.New("--due cannot be used with --table, because a table has no schedules or functions: use --stack")
@@ -83,27 +91,92 @@ func dueTick(ctx context.Context, c *operator.Client, j health.Job) (DueTick, er
 	if _, rate := due.Schedule.Every(); rate && isRule(j) && !tick.IsZero() {
 		first = tick.Add(-withinMinute)
 	}
-	if tick.After(now) || !tick.IsZero() && !r.Done.Before(first) || j.Spec.Schedule == "" && j.Spec.After == "" {
+	completed := !tick.IsZero() && !r.Done.Before(first)
+	unscheduled := j.Spec.Schedule == "" && j.Spec.After == ""
+	if tick.After(now) || completed || unscheduled {
 		return DueTick{}, nil
 	}
 	d := DueTick{Job: j.Spec.Name, Tick: tick, job: j}
-	if d.Reason, d.Text = unsuited(j, r, tick); d.Reason == "" {
+	d.Reason, d.Text = unsuited(j, r, tick)
+	if d.Reason == "" {
 		d.Reason, d.Text = attempted(j, r, first)
 	}
-	switch started := health.LastStart(lock); {
-	case d.Reason != "":
-	case (j.Found != nil || watched.Rhythm != "") && (watched.Rhythm != j.Entry().Fingerprint() || !tick.After(watched.Changed)):
-		d.Reason, d.Text = "unverified", "the observer had not seen its current schedule when the tick was due"
-	case !tick.After(r.Since):
-		d.Reason, d.Text = "paused", "the tick was due before its last pause ended"
-	case j.Found != nil && j.Found.Function.Qualifier != "": // the observer cannot record a move during an outage either
-		d.Reason, d.Text = "unverified", "Lambda does not say when its alias or version was changed, so the tick may have run without the lock: check its log, then use run --tick"
-	case started.IsZero() || started.Before(j.Deployed):
-		d.Reason, d.Text = "unverified", "no run has acquired the lock since its last deployment, so the tick may have run without the lock"
-	default:
+	if d.Reason == "" {
+		d.Reason, d.Text = unexpected(j, r, watched, tick)
+	}
+	if d.Reason == "" {
 		d = d.withEvent(now)
 	}
+	if d.Reason == "" {
+		d = d.verified(ctx, c, lock, first)
+	}
 	return d, nil
+}
+
+// verified sets the reason of a tick that may have run although the lock does not show a run. The first
+// argument is the earliest time that the trigger can give the tick.
+func (d DueTick) verified(ctx context.Context, c *operator.Client, lock control.State, first time.Time) DueTick {
+	var ran bool
+	var historyErr error
+	if health.LastStart(lock).IsZero() { // the lock item may have been deleted since the tick ran
+		ran, historyErr = historyHasRun(ctx, c, d.job, first)
+	}
+	if ran {
+		d.Reason, d.Text = "attempted", "the history shows a run of the tick, although the lock does not"
+	} else if text := doubt(d.job, lock, first, historyErr); text != "" {
+		d.Reason, d.Text = "unverified", text
+		d.offered = true
+	}
+	return d
+}
+
+// unexpected says why the observer did not expect a tick. Its work has then usually run, at the time
+// of an earlier schedule or without the lock.
+func unexpected(j health.Job, r health.Report, watched history.Watched, tick time.Time) (reason, text string) {
+	seen := watched.Rhythm == j.Entry().Fingerprint() && tick.After(watched.Changed)
+	// A stack need not have an observer. A run then shows that the job existed before the tick.
+	unobserved := j.Found == nil && watched.Rhythm == "" && !health.LastStart(r.Lock).IsZero()
+	switch {
+	case !seen && !unobserved:
+		return "unverified", "the observer had not seen its current schedule when the tick was due"
+	case !tick.After(r.Since):
+		return "paused", "the tick was due before its last pause ended"
+	}
+	return "", ""
+}
+
+// historyHasRun reports whether a run of a tick, or of a later tick, has acquired the lock.
+func historyHasRun(ctx context.Context, c *operator.Client, j health.Job, tick time.Time) (bool, error) {
+	if c.History == nil {
+		return false, errors.New("the table has no history")
+	}
+	entries, err := c.History.List(ctx, j.Spec.Name, history.Query{From: tick, Limit: 100})
+	acquired := func(e history.Entry) bool {
+		h := e.Detail.About()
+		return h.Token > 0 && !h.Tick.Before(tick)
+	}
+	return slices.ContainsFunc(entries, acquired), err
+}
+
+// rollout is how long a function can still run its old code after a deployment has started.
+const rollout = time.Minute
+
+// doubt says why a tick may have run without the lock, or returns "". The historyErr argument is the
+// error of [historyHasRun].
+func doubt(j health.Job, lock control.State, tick time.Time, historyErr error) string {
+	started := health.LastStart(lock)
+	// Lambda starts the layer's wrapper before any code, so the configuration alone proves the lock.
+	layered := j.Found != nil && !j.MayIgnoreWrapper
+	settled := !j.Deployed.IsZero() && j.Deployed.Add(rollout).Before(tick)
+	switch {
+	case j.Found != nil && j.Found.Function.Qualifier != "": // the observer cannot record a move during an outage either
+		return "Lambda does not say when its alias or version was changed, so the tick may have run without the lock"
+	case layered && settled && historyErr == nil:
+		return ""
+	case started.IsZero() || started.Before(j.Deployed):
+		return "no run has acquired the lock since its last deployment, so the tick may have run without the lock"
+	}
+	return ""
 }
 
 // unsuited says why a job's state or settings rule out a run of its newest due tick.
@@ -196,6 +269,9 @@ func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTi
 	left := wait.Each(ticks, ConcurrentRuns, func(_ int, confirmed DueTick) DueTick {
 		wait.For(ctx, confirmed.delay-time.Since(began))
 		d, err := dueTick(ctx, c, confirmed.job)
+		if d.offered && confirmed.offered {
+			d.Reason = ""
+		}
 		switch {
 		case ctx.Err() != nil:
 			confirmed.Reason, confirmed.Text = "interrupted", "the command was interrupted"
@@ -207,7 +283,8 @@ func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTi
 			return d
 		}
 		request, ran := r, Ran{}
-		if request.Job = confirmed.job; err == nil {
+		request.Job = confirmed.job
+		if err == nil {
 			ran, err = invoke(ctx, c, request, d.event, nil)
 		}
 		mu.Lock()
