@@ -39,7 +39,8 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 	}
 	since := b.client.PreviousTick(b.Job, due)
 	if a := b.Job.Found; a != nil {
-		since, tick = b.client.DeliveredTick(ctx, a, s, since), b.client.DeliveredTick(ctx, a, s, tick)
+		tick = b.client.DeliveredTick(ctx, a, s, tick)
+		since = cmp.Or(b.client.CompletedInMinute(ctx, s, tick), b.client.DeliveredTick(ctx, a, s, since))
 	}
 	if b.isRange {
 		return since
@@ -76,7 +77,10 @@ func (b *Backfill) originalStart(start time.Time) time.Time {
 // newer tick has covered the interval's last part since the backfill started.
 func (b *Backfill) uncoveredEnd(s control.State, since, tick time.Time) time.Time {
 	covered := tick.After(b.token.done) && !tick.After(s.Tick) && b.Job.CatchesUp()
-	if g := s.Gap; covered && g != nil && g.To.After(b.token.done) && since.Before(g.To) && g.To.Before(tick) {
+	if !covered || s.Gap == nil {
+		return tick
+	}
+	if g := s.Gap; g.To.After(b.token.done) && since.Before(g.To) && g.To.Before(tick) {
 		return g.To
 	}
 	return tick

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/dispatch"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// confirmTicks asks before a command that repeats work, or that may not process the selected ticks.
+// If it does not ask, it prints the same cautions as warnings.
+func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j health.Job, ticks []time.Time, f runFlags) error {
+	what := fmt.Sprintf("This runs %s for %s", j.Spec.Name, describeTicks(ticks, operator.Zone(j)))
+	var cautions []string
+	if f.force {
+		effect, caution := forcedEffect(j, dispatch.KeptPosition(ctx, client, j, ticks), len(ticks), f)
+		what += effect
+		cautions = append(caution, t.earlierRerun(ctx, client, j, ticks, f)...)
+	}
+	readsTime := f.from != "" && !j.CatchesUp()
+	if readsTime {
+		cautions = append(cautions, "a backfill works only if the handler reads the time from its event. A handler that reads the clock repeats today's work for each tick")
+	}
+	asks := f.force || (readsTime && t.Interactive) // without --force, a script needs no --yes
+	if f.yes || !asks {
+		for _, text := range cautions {
+			t.warn(text)
+		}
+		return nil
+	}
+	for _, text := range cautions {
+		what += ". " + strings.ToUpper(text[:1]) + text[1:]
+	}
+	return t.confirm(ctx, what, false)
+}
+
+// forcedEffect completes the sentence "This runs JOB for TICKS". The resumes argument is true if one of
+// the ticks has kept its position.
+func forcedEffect(j health.Job, resumes bool, ticks int, f runFlags) (effect string, cautions []string) {
+	if resumes && !f.restart && !f.resend {
+		if ticks == 1 && !f.yes {
+			return " from the position that it has kept, and repeats no pages", nil
+		}
+		cautions = []string{"a tick that completed with work left resumes at its position: to repeat its earlier pages too, add --restart"}
+	}
+	effect = " and repeats any completed work"
+	switch {
+	case f.resend:
+		effect += ". Items get new idempotency keys, so APIs repeat their effects too"
+	case j.CatchesUp():
+		effect += ". If a later tick's run covered a tick, that tick's items get new idempotency keys"
+	}
+	return effect, cautions
+}
+
+// earlierRerun returns a caution if another command has already rerun one of the ticks.
+func (t *target) earlierRerun(ctx context.Context, client *operator.Client, j health.Job, ticks []time.Time, f runFlags) []string {
+	if f.resume != "" { // the earlier runs are the same command's
+		return nil
+	}
+	text, err := dispatch.EarlierRerun(ctx, client, j, ticks)
+	if text != "" {
+		return []string{text}
+	}
+	if err != nil {
+		t.warn("cannot tell whether a tick has already been rerun: " + err.Error())
+	}
+	return nil
+}
+
+// describeTicks formats ticks with their dates, because the user may have entered only a time
+// of day.
+func describeTicks(ticks []time.Time, zone *time.Location) string {
+	first, last := show.Moment(ticks[0], zone), show.Moment(ticks[len(ticks)-1], zone)
+	if len(ticks) == 1 {
+		return "the tick of " + first
+	}
+	return fmt.Sprintf("%d ticks from %s to %s", len(ticks), first, last)
+}
