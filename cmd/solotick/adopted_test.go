@@ -2,60 +2,61 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/internal/repo/accounttest"
-	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/dynamotest"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 const constantInputs = `[{"task":"purge"}]`
 
-// adoptedWorld is a fake installation. Its functions lock and skip events as the wrapper does.
-type adoptedWorld struct {
+// nightlyReport is a simulated installation with the adopted function "report" and its rule "nightly". It
+// has the assertions of [world]. The triggers do not fire, and the observer only records events.
+type nightlyReport struct {
 	*world
-	config trigger.Config
-	calls  atomic.Int32   // number of handler calls
-	work   singleton.Work // replaces the handler unless nil
+	sim    *simulation.Installation
+	config trigger.Config  // of the function
+	lambda cloud.Functions // runs the functions, even if a test replaces cloud.Lambda
 }
 
-func newAdoptedWorld(t *testing.T) *adoptedWorld {
+// newNightlyReport needs virtual time.
+func newNightlyReport(t *testing.T) *nightlyReport {
 	t.Helper()
-	w := &adoptedWorld{world: newWorld(t)}
-	w.Manifest.Jobs, w.Manifest.Table.Name, w.cloud.Stack = nil, installation.Name, installation.Name
-	w.cloud.Lambda, w.account.Next = w, w
-	client, errs := w.DB.Client(), make([]error, 4)
-	errs[0] = dynamotest.CreateTable(t.Context(), client, installation.Name, "pk", "sk")
-	w.Locks, errs[1] = lockkit.New(client, installation.Name)
-	w.History, errs[2] = history.New(client, history.Config{Table: installation.Name, PartitionKey: "pk", SortKey: "sk"})
-	w.config, errs[3] = trigger.Load(func(name string) string { return map[string]string{trigger.InputsVariable: constantInputs}[name] })
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
+	s := simulation.New(t, simulation.Options{Manual: true})
+	delete(s.Env, installation.TagVariable)
+	s.RestartObserver()
+	delete(s.Account.Functions, installation.Observer) // a test deploys the release that scan must find
+	s.Account.Adopted("report", trigger.InputsVariable+"="+constantInputs)
+	s.Account.Rule("nightly", simulation.Nightly, "report", "")
+	s.Function("report").Response = `{"outcome":"mine"}`
+	config, err := trigger.Load(func(name string) string { return map[string]string{trigger.InputsVariable: constantInputs}[name] })
+	s.Must(err)
+
+	account := &testAccount{
+		DB: s.DB, Locks: s.Locks, History: s.History, Manifest: s.Account.Cloud.Manifest(),
+		tb: t, account: s.Account, cloud: s.Account.Cloud, inMemory: connectInMemory(t, s.Account),
 	}
-	w.env = map[string]string{"AWS_ENDPOINT_URL": w.URL, "USER": "jane"}
-	w.account.Adopted("report", trigger.InputsVariable+"="+constantInputs)
-	w.account.Rule("nightly", "cron(0 2 * * ? *)", "report", "")
+	w := &nightlyReport{
+		world: &world{T: t, testAccount: account, env: map[string]string{"AWS_ENDPOINT_URL": *account.inMemory.BaseEndpoint, "USER": "jane"}},
+		sim:   s, config: config, lambda: s.Account.Cloud.Lambda,
+	}
+	s.Account.Next = w
 	return w
 }
 
 // ServeHTTP adds a policy simulator in which only the role "report" has the shared policy.
-func (w *adoptedWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
+func (w *nightlyReport) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	if !strings.Contains(r.Header.Get("Authorization"), "/iam/") {
 		w.cloud.ServeHTTP(out, r)
 		return
@@ -73,43 +74,28 @@ func (w *adoptedWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(out, "<R><SimulatePrincipalPolicyResult><EvaluationResults><member><EvalActionName>%s</EvalActionName><EvalDecision>%s</EvalDecision></member></EvaluationResults></SimulatePrincipalPolicyResult></R>", action, decision)
 }
 
-func (w *adoptedWorld) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
-	out := lambda.Result{RequestID: rand.Text(), Payload: []byte(`{"outcome":"mine"}`)}
-	ctx = lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{AwsRequestID: out.RequestID})
-	event := w.config.Classify(input)
-	spec, err := w.config.Spec(w.config.LockName(accounttest.FunctionARN+function, event.Trigger), time.Minute)
-	if err != nil || event.Guarantee == trigger.Unlocked {
-		w.Errorf("%s does not take a lock (%v)", input, err)
-	}
-	work := func(context.Context, *singleton.Run) error { w.calls.Add(1); return nil }
-	if w.work != nil {
-		work = w.work
-	}
-	switch res, err := singleton.Do(ctx, w.Locks, spec, event.Tick, work, singleton.WithPublisher(w)); {
-	case err != nil || res.Outcome == singleton.Completed:
-		return out, err
-	case res.Outcome == singleton.Duplicate:
-		out.Payload, err = json.Marshal(res)
-		return out, err
-	default:
-		dropped := &singleton.OutcomeError{Job: res.Job, Tick: res.Tick, Outcome: res.Outcome, Err: errors.New(trigger.NotRun + "dropped")}
-		out.FunctionError = "OutcomeError"
-		out.Payload, err = json.Marshal(map[string]string{"errorMessage": dropped.Error()})
-		return out, err
-	}
+// Invoke runs a function, and waits for the observer to record its events.
+func (w *nightlyReport) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
+	defer w.sim.Settle()
+	return w.lambda.Invoke(ctx, function, input)
 }
 
-func (w *adoptedWorld) wantCalls(n int32) {
+func (w *nightlyReport) wantCalls(n int) {
 	w.Helper()
-	if got := w.calls.Swap(0); got != n {
+	got := 0
+	for _, calls := range w.sim.Calls() {
+		got += calls
+	}
+	if got != n {
 		w.Errorf("%d handler calls, want %d: %s%s", got, n, w.out, w.err)
 	}
+	w.sim.ResetCalls()
 }
 
 func TestAdoptedFunctionByName(t *testing.T) { inVirtualTime(t, testAdoptedFunctionByName) }
 
 func testAdoptedFunctionByName(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	const due = "2025-03-02T02:00:00Z"
 	w.want(exitFailed, "why report --at "+due, "describe-rule --name nightly", "solotick check report\n")
 	// An EventBridge rule can fire at any second of the scheduled minute.
@@ -130,7 +116,7 @@ func testAdoptedFunctionByName(t *testing.T) {
 	if strings.Contains(w.out, "arn:") {
 		t.Errorf("the output has a lock name: %s", w.out)
 	}
-	w.want(exitFailed, "run report --tick "+due, "dropped.", "--force")
+	w.want(exitFailed, "run report --tick "+due, "because a newer tick has completed.", "--force")
 	w.want(exitOK, "history report", "operator: run", "forced")
 	w.want(exitOK, "check --policy", "lambda:ListFunctions", "LOCK#"+accounttest.FunctionARN+"report#rule/nightly")
 	w.want(exitCannotRun, "status reprot", `"report"`)
@@ -142,7 +128,7 @@ func testAdoptedFunctionByName(t *testing.T) {
 func TestCommandsCoverEveryTrigger(t *testing.T) { inVirtualTime(t, testCommandsCoverEveryTrigger) }
 
 func testCommandsCoverEveryTrigger(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Schedule("purge", "rate(1 day)", "report", `{"task": "purge"}`)
 	both := []string{"report#rule/nightly", "report#schedule/team/purge"}
 	w.want(exitOK, "pause report --reason test", both...)
@@ -181,7 +167,7 @@ func testCommandsCoverEveryTrigger(t *testing.T) {
 func TestScan(t *testing.T) { inVirtualTime(t, testScan) }
 
 func testScan(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.Deny("GetParametersByPath", "AccessDeniedException") // scan works before `solotick install`
 	w.account.Function("plain")
 	w.account.Function("short")["Timeout"] = 3
@@ -202,7 +188,7 @@ func TestWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
 }
 
 func testWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	const warning = "may have run before"
 	rule := w.account.Rule("nightly", "cron(* * * * ? *)", "report", "")
 	w.want(exitFailed, "why report --at 2025-03-02T02:00:00Z", warning)
@@ -225,7 +211,7 @@ func TestIncompleteAdoptionIsReported(t *testing.T) {
 }
 
 func testIncompleteAdoptionIsReported(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	for name, wrapper := range map[string]string{"unset": "", "typo": "/opt/solotik"} {
 		w.account.Adopted(name, "AWS_LAMBDA_EXEC_WRAPPER="+wrapper)
 		w.account.Schedule(name, "rate(1 day)", name, "")
@@ -239,7 +225,7 @@ func testIncompleteAdoptionIsReported(t *testing.T) {
 func TestScanListsOnlyScheduledAlias(t *testing.T) { inVirtualTime(t, testScanListsOnlyScheduledAlias) }
 
 func testScanListsOnlyScheduledAlias(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Adopted("report:live")
 	w.account.Rule("nightly", "rate(1 day)", "report:live", "")
 	if w.want(exitOK, "scan --json", "report:live"); strings.Count(w.out, `"function"`) != 1 {

@@ -18,7 +18,7 @@ import (
 
 // layer records the events that an adopted function's handler receives.
 type layer struct {
-	*adoptedWorld
+	*nightlyReport
 	old    bool // the wrapper does not know the marker of a forced run
 	events []string
 	before func() // runs before each invocation
@@ -26,7 +26,7 @@ type layer struct {
 
 func newLayer(t *testing.T) *layer {
 	t.Helper()
-	l := &layer{adoptedWorld: newAdoptedWorld(t)}
+	l := &layer{nightlyReport: newNightlyReport(t)}
 	l.cloud.Lambda = l
 	return l
 }
@@ -40,7 +40,7 @@ func (l *layer) Invoke(ctx context.Context, function string, input []byte) (lamb
 	if l.before != nil {
 		l.before()
 	}
-	return l.adoptedWorld.Invoke(ctx, function, input)
+	return l.nightlyReport.Invoke(ctx, function, input)
 }
 
 func TestForcedRunOfAdoptedFunctionDeliversUsualEvent(t *testing.T) {
@@ -83,6 +83,10 @@ func testForcedRunWorksWithOldLayer(t *testing.T) {
 }
 
 func TestBackfillStartsNoRerunWhileTickWaits(t *testing.T) {
+	inVirtualTime(t, testBackfillStartsNoRerunWhileTickWaits)
+}
+
+func testBackfillStartsNoRerunWhileTickWaits(t *testing.T) {
 	l := newLayer(t)
 	l.want(exitOK, "run report --tick 2025-03-20")
 	const lock = accounttest.FunctionARN + "report#rule/nightly"
@@ -128,7 +132,7 @@ func TestBackfillOfAdoptedFunctionAsksFirst(t *testing.T) {
 }
 
 func testBackfillOfAdoptedFunctionAsksFirst(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	const days, caveat = "run report --from 2025-03-01 --to 2025-03-02", "only if the handler reads the time from its event"
 	w.stdin = "n\n"
 	w.want(exitFailed, days, caveat, "canceled")

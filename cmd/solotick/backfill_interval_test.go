@@ -94,13 +94,13 @@ func testBackfillRerunsOnlyThePartThatCatchUpCutsOff(t *testing.T) {
 
 // ruleLayer records the ticks that an adopted function receives.
 type ruleLayer struct {
-	*adoptedWorld
+	*nightlyReport
 	ticks []events.Tick
 }
 
 func (r *ruleLayer) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
 	r.ticks = append(r.ticks, r.config.Classify(input).Tick)
-	return r.adoptedWorld.Invoke(ctx, function, input)
+	return r.nightlyReport.Invoke(ctx, function, input)
 }
 
 func TestBackfillOfRuleHasContiguousIntervals(t *testing.T) {
@@ -108,7 +108,7 @@ func TestBackfillOfRuleHasContiguousIntervals(t *testing.T) {
 }
 
 func testBackfillOfRuleHasContiguousIntervals(t *testing.T) {
-	r := &ruleLayer{adoptedWorld: newAdoptedWorld(t)}
+	r := &ruleLayer{nightlyReport: newNightlyReport(t)}
 	r.cloud.Lambda = r
 	for day := 1; day <= 3; day++ { // a rule fires at any second of its minute
 		r.want(exitOK, fmt.Sprintf("run report --tick 2025-03-0%dT02:00:3%[1]dZ", day))

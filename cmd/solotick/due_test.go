@@ -127,13 +127,13 @@ func TestWhySuggestsRunDueForTickWithoutRecord(t *testing.T) {
 }
 
 func testWhySuggestsRunDueForTickWithoutRecord(t *testing.T) {
-	newAdoptedWorld(t).want(exitFailed, "why report --at 2025-03-02T02:00:00Z", "outage of the lock table", "  solotick run --due\n")
+	newNightlyReport(t).want(exitFailed, "why report --at 2025-03-02T02:00:00Z", "outage of the lock table", "  solotick run --due\n")
 }
 
 func TestPauseWarnsOfLambdaErrors(t *testing.T) { inVirtualTime(t, testPauseWarnsOfLambdaErrors) }
 
 func testPauseWarnsOfLambdaErrors(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.want(exitCannotRun, "pause --all --reason repair", "Lambda errors")
 	for spec, warns := range map[string]bool{`{}`: true, `{"policy":"skip_at_once"}`: false, `{"finishWithin":"1h"}`: false} {
 		w.account.Adopted("report", "SOLOTICK_SPEC="+spec)

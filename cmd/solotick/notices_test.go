@@ -233,7 +233,7 @@ func TestWhyPrintsCommandsThatMoveProgressOfRenamedJob(t *testing.T) {
 		"new job has already started": {lock: renamed, done: day(1)},
 	} {
 		runInVirtualTime(t, name, func(t *testing.T) {
-			w := newAdoptedWorld(t)
+			w := newNightlyReport(t)
 			w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"1h"}`)
 			spec := job.Spec{Name: old, FinishWithin: time.Hour}
 			_, err := singleton.Do(t.Context(), w.Locks, spec, events.Tick{Time: day(1)}, func(context.Context, *singleton.Run) error { return nil })
@@ -265,7 +265,7 @@ func TestWhyLeadsWithBrokenDeployment(t *testing.T) {
 }
 
 func testWhyLeadsWithBrokenDeployment(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"1h"}`) // without the tag
 	spec := job.Spec{Name: accounttest.FunctionARN + "report#rule/nightly", FinishWithin: time.Hour}
 	_, err := singleton.Do(t.Context(), w.Locks, spec, events.Tick{Time: minute()}, func(ctx context.Context, run *singleton.Run) error {

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,8 +12,6 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
-	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/readme"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -23,18 +20,13 @@ import (
 // clockText matches the parts of a message that depend on the current time.
 var clockText = regexp.MustCompile(`\d{4}-\d\d-\d\d|\d\d:\d\d(:\d\d)?|\b\d{13}\b|\b[\d.]+m?s\b`)
 
-func TestReadmeShowsRealAlertAndWhy(t *testing.T) {
+func TestReadmeShowsRealAlertAndWhy(t *testing.T) { inVirtualTime(t, testReadmeShowsRealAlertAndWhy) }
+
+func testReadmeShowsRealAlertAndWhy(t *testing.T) {
 	const page = "../../README.md"
-	w := newAdoptedWorld(t)
-	env := map[string]string{
-		installation.TopicVariable: "arn:aws:sns:us-east-1:000000000000:alerts", installation.LayerVariable: "layer",
-		installation.CommandVariable: "solotick --region us-east-1",
-	}
-	app := &wiring.App{Locks: w.Locks, PartitionKey: "pk", SortKey: "sk", AWS: w.account.Config(), Logger: slog.New(slog.DiscardHandler)}
-	o, err := observer.New(func(name string) string { return env[name] }, app, w.DB.Client())
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := newNightlyReport(t)
+	w.sim.Env[installation.CommandVariable] = "solotick --region us-east-1"
+	w.sim.RestartObserver()
 	spec, err := w.config.Spec(accounttest.FunctionARN+"report#rule/nightly", time.Minute)
 	if err != nil {
 		t.Fatal(err)
@@ -48,10 +40,8 @@ func TestReadmeShowsRealAlertAndWhy(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := o.Handle(t.Context(), []byte(`{"overdue":[]}`)); err != nil || len(w.account.Messages) != 1 {
-		t.Fatalf("alerts: %v, %v; want one", w.account.Messages, err)
-	}
-	alert := w.account.Messages[0].Text
+	w.sim.Must(w.sim.Check())
+	alert := w.sim.WantMessages("report is failing")
 	_, command, _ := strings.Cut(alert, "Run: solotick ")
 	command, _, _ = strings.Cut(command, "\n")
 	w.want(exitFailed, command)

@@ -14,7 +14,7 @@ import (
 func TestScanSuggestsInputs(t *testing.T) { inVirtualTime(t, testScanSuggestsInputs) }
 
 func testScanSuggestsInputs(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Rule("first", "rate(1 day)", "report", `{"id": 9007199254740993}`)
 	w.account.Rule("same", "rate(1 day)", "report", `{"id":9007199254740993}`)
 	w.account.Schedule("variable", "rate(1 day)", "report", `{"run": "<aws.scheduler.execution-id>"}`)
@@ -37,7 +37,7 @@ func TestScanClaimsNoGuaranteeUntilARunAcquiresTheLock(t *testing.T) {
 
 func testScanClaimsNoGuaranteeUntilARunAcquiresTheLock(t *testing.T) {
 	for _, runtime := range []string{"provided.al2023", "custom", ""} {
-		w := newAdoptedWorld(t)
+		w := newNightlyReport(t)
 		w.account.Functions["report"]["Runtime"] = runtime
 		w.want(exitOK, "pause report --reason audit")
 		w.want(exitOK, "resume report")
@@ -57,7 +57,7 @@ func TestScanListsSchedulesOfOtherTargets(t *testing.T) {
 
 func testScanListsSchedulesOfOtherTargets(t *testing.T) {
 	const machine = "arn:aws:states:us-east-1:000000000000:stateMachine:m"
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Schedule("flow", "rate(1 day)", "", "")["Target"] = accounttest.Object{"Arn": machine}
 	w.want(exitOK, "scan", "cannot protect", "schedule/team/flow", machine)
 	w.want(exitOK, "scan --json", `"unprotected"`, machine)
@@ -74,7 +74,7 @@ func TestScanReportsOldLayers(t *testing.T) { inVirtualTime(t, testScanReportsOl
 
 func testScanReportsOldLayers(t *testing.T) {
 	const layer = "arn:aws:lambda:us-east-1:000000000000:layer:solotick:"
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Functions["report"]["Layers"] = []accounttest.Object{{"Arn": layer + "9"}}
 	w.account.Layer = layer + "9"
 	if w.want(exitOK, "scan --json"); strings.Contains(w.out, "problems") {
@@ -99,7 +99,7 @@ func TestScanSuggestsOnlyInputsThatFit(t *testing.T) {
 }
 
 func testScanSuggestsOnlyInputsThatFit(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Adopted("report")
 	for i := range 5 {
 		w.account.Rule(fmt.Sprint("tenant-", i), "rate(1 day)", "report", fmt.Sprintf(`{"tenant": "%01000d"}`, i))
@@ -122,7 +122,7 @@ func TestScanRecognizesGoFunctions(t *testing.T) { inVirtualTime(t, testScanReco
 
 func testScanRecognizesGoFunctions(t *testing.T) {
 	for _, runtime := range []string{"provided.al2023", "go1.x", ""} {
-		w := newAdoptedWorld(t)
+		w := newNightlyReport(t)
 		w.account.Function("report")["Runtime"] = runtime
 		w.want(exitOK, "scan --json", `"blocked"`, "solotick.Wrap(handler)")
 
@@ -146,7 +146,7 @@ func TestScanWarnsThatGoFunctionIgnoresFence(t *testing.T) {
 }
 
 func testScanWarnsThatGoFunctionIgnoresFence(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Go("report", "{}", "SOLOTICK_FENCE=dynamodb")
 	w.want(exitOK, "scan --json", "SOLOTICK_FENCE has no effect")
 	w.want(exitOK, "check report --json", "was not invoked")
@@ -157,7 +157,7 @@ func TestScanListsUpstreamJobAsTrigger(t *testing.T) {
 }
 
 func testScanListsUpstreamJobAsTrigger(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Function(installation.Observer, installation.TagVariable+"="+installation.ContinueTag)
 	for name, spec := range map[string]string{"report": `{"finishWithin": "1h"}`, "summary": `{"finishWithin": "1h", "after": "report"}`} {
 		w.account.Adopted(name, "SOLOTICK_SPEC="+spec)["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
@@ -169,7 +169,7 @@ func testScanListsUpstreamJobAsTrigger(t *testing.T) {
 func TestScanGivesStartJobOneLock(t *testing.T) { inVirtualTime(t, testScanGivesStartJobOneLock) }
 
 func testScanGivesStartJobOneLock(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Go("report", `{"name": "other"}`)["Timeout"] = 300
 	w.account.Rule("hourly", "rate(1 hour)", "report", "")
 	if w.want(exitOK, "status report --json", accounttest.FunctionARN+`report"`); strings.Contains(w.out, "#rule") {
@@ -182,7 +182,7 @@ func testScanGivesStartJobOneLock(t *testing.T) {
 func TestScanNamesWhatALongJobLacks(t *testing.T) { inVirtualTime(t, testScanNamesWhatALongJobLacks) }
 
 func testScanNamesWhatALongJobLacks(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	f := w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin": "1h"}`)
 	w.want(exitFailed, "scan --json", "has no observer", "solotick install", "solotick:continue=true")
 	w.account.Function(installation.Observer)
@@ -211,7 +211,7 @@ func TestSharedJobsThatReadTheirIntervalCatchUp(t *testing.T) {
 
 func testSharedJobsThatReadTheirIntervalCatchUp(t *testing.T) {
 	for spec, catchesUp := range map[string]bool{`{}`: false, `{"finishWithin": "1h"}`: true, `{"name": "report"}`: true} {
-		w := newAdoptedWorld(t)
+		w := newNightlyReport(t)
 		w.account.Go("report", spec)["Timeout"] = 300
 		w.want(exitOK, "pause report --reason audit")
 		if w.want(exitOK, "resume report"); strings.Contains(w.out, "will not run") == catchesUp {

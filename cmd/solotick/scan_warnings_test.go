@@ -11,7 +11,7 @@ import (
 const continuingObserver = installation.TagVariable + "=" + installation.ContinueTag
 
 // wantCleanScan checks that scan reports a job without problems.
-func (w *adoptedWorld) wantCleanScan() {
+func (w *nightlyReport) wantCleanScan() {
 	w.Helper()
 	if w.want(exitOK, "scan --json", `"state": "job"`); strings.Contains(w.out, "problems") {
 		w.Errorf("got %s, want no problem", w.out)
@@ -24,7 +24,7 @@ func TestScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 
 func testScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 	const layer = "arn:aws:lambda:us-east-1:000000000000:layer:solotick:"
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	deploy := func(settings, version string, timeout int) {
 		f := w.account.Adopted("report", "SOLOTICK_SPEC="+settings)
 		f["Timeout"], f["Layers"] = timeout, []accounttest.Object{{"Arn": layer + version}}
@@ -55,7 +55,7 @@ func TestScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
 }
 
 func testScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Go("report", `{"workTime": "20m"}`)["Timeout"] = 1800
 	w.account.Function(installation.Observer, continuingObserver)
 	if w.want(exitOK, "scan --json", "old observer"); strings.Contains(w.out, "layer") {
@@ -72,7 +72,7 @@ func testScanWarnsAboutSuccessDestination(t *testing.T) {
 	sendsTo := func(condition string) accounttest.Object {
 		return accounttest.Object{"DestinationConfig": accounttest.Object{condition: accounttest.Object{"Destination": next}}}
 	}
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Function(installation.Observer, continuingObserver)
 	w.account.Function("report")["EventInvokeConfig"] = sendsTo("OnSuccess")
 	w.want(exitOK, "scan --json", `"state": "ready"`, next+" also receives duplicate ticks", `\"after\"`)

@@ -202,7 +202,7 @@ func TestRetryOfAdoptedFunction(t *testing.T) { inVirtualTime(t, testRetryOfAdop
 func testRetryOfAdoptedFunction(t *testing.T) {
 	l := newLayer(t)
 	c := &campaign{addresses: []string{"a", "b", "c"}, invalid: []string{"b"}, responses: map[string]error{}}
-	l.work = c.work
+	l.sim.Function("report").Work = c.work
 	l.want(exitOK, "run report --tick 2025-03-04", `skipped 1 item: "b"`)
 	const retry = "run report --skipped --yes --tick 2025-03-04"
 	c.invalid, c.sent, l.old = nil, nil, true

@@ -94,7 +94,7 @@ func testResumeOfAdoptedFunctionPromisesNoCatchUp(t *testing.T) {
 		w.omits("will cover")
 	}
 	check(local)
-	check(newAdoptedWorld(t).world)
+	check(newNightlyReport(t).world)
 }
 
 func TestProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
@@ -103,7 +103,7 @@ func TestProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
 
 func testProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
 	for _, runtime := range []string{"provided.al2023", ""} {
-		w := newAdoptedWorld(t)
+		w := newNightlyReport(t)
 		w.account.Functions["report"]["Runtime"] = runtime
 		w.want(exitOK, "pause report --reason test", "unverified")
 		w.want(exitOK, "status report", "unverified", " unknown\n")
@@ -120,7 +120,7 @@ func testProtectionIsUnverifiedUntilRunAcquiresLock(t *testing.T) {
 func TestWhyNamesMissingPolicy(t *testing.T) { inVirtualTime(t, testWhyNamesMissingPolicy) }
 
 func testWhyNamesMissingPolicy(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Adopted("unpermitted")
 	w.account.Rule("minutely", "rate(1 minute)", "unpermitted", "")
 	if err := w.History.Watch(t.Context(), accounttest.FunctionARN+"unpermitted#rule/minutely", history.Watched{Since: minute().Add(-time.Hour)}); err != nil {
@@ -140,7 +140,7 @@ func TestJobsWithConstantInputsAreNamedByRule(t *testing.T) {
 }
 
 func testJobsWithConstantInputsAreNamedByRule(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Adopted("tenants", trigger.InputsVariable+`=[{"tenant":"north"},{"tenant":"south"}]`)
 	w.account.Rule("North", "rate(1 day)", "tenants", `{"tenant":"north"}`)
 	w.account.Rule("South", "rate(1 day)", "tenants", `{"tenant":"south"}`)
@@ -158,7 +158,7 @@ func TestWhyPromisesOnlyRetriesThatAreOn(t *testing.T) {
 }
 
 func testWhyPromisesOnlyRetriesThatAreOn(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	tick := events.Tick{Time: minute(), Source: events.KindRule}
 	failure := errors.New("disk full")
 	_, err := singleton.Do(t.Context(), w.Locks, job.Spec{Name: accounttest.FunctionARN + "report#rule/nightly"}, tick,

@@ -36,7 +36,7 @@ func (f *observerFunction) Invoke(ctx context.Context, function string, input []
 func TestCheckSendsTestAlert(t *testing.T) { inVirtualTime(t, testCheckSendsTestAlert) }
 
 func testCheckSendsTestAlert(t *testing.T) {
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.account.Functions["report"]["Tags"] = accounttest.Object{"team": "payments"}
 	published := make(chan string, 10)
 	w.cloud.Rule = func(event []byte) { published <- string(event) }

@@ -9,7 +9,7 @@ import (
 )
 
 // deniedFunction has no policy, so it can neither acquire its lock nor publish events.
-type deniedFunction struct{ *adoptedWorld }
+type deniedFunction struct{ *nightlyReport }
 
 func (deniedFunction) Invoke(context.Context, string, []byte) (lambda.Result, error) {
 	payload := `{"errorMessage": "singleton: job \"report\": blocked: AccessDenied"}`
@@ -22,7 +22,7 @@ func TestWhyReportsManualRunThatNeverAcquiredLock(t *testing.T) {
 
 func testWhyReportsManualRunThatNeverAcquiredLock(t *testing.T) {
 	const due = "2025-03-02T02:00:00Z"
-	w := newAdoptedWorld(t)
+	w := newNightlyReport(t)
 	w.cloud.Lambda = deniedFunction{w}
 	w.want(exitFailed, "run report --tick "+due, "AccessDenied")
 	w.want(exitFailed, "why report --json --at "+due, `"reason": "blocked"`, "AccessDenied", "jane@", "no record of runs from before")

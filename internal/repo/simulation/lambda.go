@@ -56,7 +56,9 @@ func newVersion(config accounttest.Object) version {
 	seconds, _ := config["Timeout"].(int)
 	v := version{variables: stringMap(Variables(config)), timeout: time.Duration(seconds) * time.Second, retries: lambdaRetries}
 	v.wrapped = v.variables[wrapperVariable] == "/opt/solotick"
-	usesLibrary := strings.HasPrefix(text(config["Runtime"]), "provided") && v.variables[describe.Spec] != ""
+	runtime := text(config["Runtime"])
+	mayBeGo := runtime == "" || runtime == "go1.x" || strings.HasPrefix(runtime, "provided")
+	usesLibrary := mayBeGo && v.variables[describe.Spec] != ""
 	v.locks = v.wrapped || usesLibrary && config[unlockedField] == nil
 	invokeConfig, _ := config["EventInvokeConfig"].(accounttest.Object)
 	if retries, ok := invokeConfig["MaximumRetryAttempts"].(int); ok {

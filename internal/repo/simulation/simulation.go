@@ -122,30 +122,34 @@ type Installation struct {
 	transcript  strings.Builder
 }
 
-// Run calls test with a new installation that has no functions. If the test fails, Run logs the
-// transcript.
+// Run calls test in virtual time, with the result of [New].
 func Run(t *testing.T, options Options, test func(*Installation)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		if options.Start.IsZero() {
 			options.Start = Night.Add(-15*time.Minute + quietSecond)
 		}
-		time.Sleep(time.Until(options.Start))
-		ctx, cancel := context.WithCancel(t.Context())
-		s := newInstallation(ctx, t, options)
-		defer func() {
-			cancel()
-			s.workers.Wait()
-			if t.Failed() {
-				t.Log("transcript:\n" + s.Transcript())
-			}
-		}()
-		if !options.Manual {
-			s.latency = 50 * time.Millisecond
-			s.workers.Go(s.runClock)
-		}
-		test(s)
+		test(New(t, options))
 	})
+}
+
+// New returns an installation without functions, for a test that already runs in virtual time. It starts
+// now unless [Options.Start] is set, and ends with the test. If the test fails, it logs its transcript.
+func New(t *testing.T, options Options) *Installation {
+	t.Helper()
+	time.Sleep(time.Until(options.Start))
+	s := newInstallation(t.Context(), t, options)
+	t.Cleanup(func() {
+		s.workers.Wait()
+		if t.Failed() {
+			t.Log("transcript:\n" + s.Transcript())
+		}
+	})
+	if !options.Manual {
+		s.latency = 50 * time.Millisecond
+		s.workers.Go(s.runClock)
+	}
+	return s
 }
 
 func newInstallation(ctx context.Context, t *testing.T, options Options) *Installation {
