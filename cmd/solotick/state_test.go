@@ -123,10 +123,11 @@ func testWhyNamesMissingPolicy(t *testing.T) {
 	w := newNightlyReport(t)
 	w.account.Adopted("unpermitted")
 	w.account.Rule("minutely", "rate(1 minute)", "unpermitted", "")
-	if err := w.History.Watch(t.Context(), accounttest.FunctionARN+"unpermitted#rule/minutely", history.Watched{Since: minute().Add(-time.Hour)}); err != nil {
-		t.Fatal(err)
-	}
 	for range 2 { // A pause creates the lock item.
+		// The observer has monitored the job for an hour since it was adopted or resumed.
+		if err := w.History.Watch(t.Context(), accounttest.FunctionARN+"unpermitted#rule/minutely", history.Watched{Since: minute().Add(-time.Hour)}); err != nil {
+			t.Fatal(err)
+		}
 		w.wantWhy(exitFailed, "unpermitted", "blocked", "overdue", "attach the policy solotick-us-east-1", "solotick scan unpermitted")
 		w.want(exitOK, "pause unpermitted --reason test")
 		w.want(exitOK, "resume unpermitted")
