@@ -26,6 +26,9 @@
 //
 // The release's infra/cdk package must also compile against the current root module.
 //
+// Other tests build releases from the Git history. They run the handlers and unit tests in the directory
+// python, which needs python3, and let a release finish the ticks that the current code has interrupted.
+//
 // # Record a release
 //
 // This command writes testdata/v0.2.0 from the working tree:

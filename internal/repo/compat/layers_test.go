@@ -1,0 +1,170 @@
+//go:build compat
+
+package compat
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+const (
+	// loopCommitsRelease is the last release whose loops completed the tick themselves.
+	loopCommitsRelease = "6b16a115"
+	// markRelease is the first release that stores a mark after a finished loop.
+	markRelease = "4822765c"
+)
+
+// layer is the wrapper and the Python client of one release.
+type layer struct {
+	name, wrapper, client string
+}
+
+// checkOut returns a directory with a release's source.
+func checkOut(t *testing.T, release string) string {
+	t.Helper()
+	dir := t.TempDir()
+	output(t, library.dir, "git", "archive", "-o", filepath.Join(dir, "release.tar"), release)
+	output(t, dir, "tar", "-xf", "release.tar")
+	return dir
+}
+
+func buildLayer(t *testing.T, name, source string) layer {
+	t.Helper()
+	client, err := filepath.Abs(filepath.Join(source, "clients", "python"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := layer{name: name, wrapper: filepath.Join(t.TempDir(), "solotick"), client: client}
+	output(t, source, "go", "build", "-o", l.wrapper, "./cmd/solotick-wrapper")
+	return l
+}
+
+// pythonJob is a handler from python/handlers.py, whose lock and effects outlast its deployments.
+type pythonJob struct {
+	*testing.T
+	handler, effects string
+	db               *dynamotest.DB
+}
+
+func newPythonJob(t *testing.T, handler string) *pythonJob {
+	t.Helper()
+	return &pythonJob{T: t, handler: handler, effects: filepath.Join(t.TempDir(), "effects")}
+}
+
+func (j *pythonJob) deploy(l layer) *wrappertest.Function {
+	j.Helper()
+	root, err := filepath.Abs("python")
+	if err != nil {
+		j.Fatal(err)
+	}
+	python := strings.TrimSpace(string(output(j.T, root, "python3", "-c", "import sys; print(sys.executable)")))
+	f := wrappertest.New(j.T, lambda.Function{
+		Bootstrap: l.wrapper, Args: []string{python, "-B", "runtime.py", j.handler}, Root: root, Timeout: time.Minute,
+		Env: map[string]string{
+			"SOLOTICK_SPEC": `{"name": "report", "schedule": "rate(1 minute)"}`, "PYTHONPATH": l.client, "EFFECTS": j.effects,
+		},
+	})
+	if j.db == nil {
+		j.db = f.DB
+	}
+	f.DB = j.db
+	return f
+}
+
+func (j *pythonJob) wantEffects(want string) {
+	j.Helper()
+	text, err := os.ReadFile(j.effects)
+	if got := strings.Join(strings.Fields(string(text)), " "); err != nil || got != want {
+		j.Errorf("the effects are %q (%v), want %q", got, err, want)
+	}
+}
+
+// These tests need python3 and the Git history.
+func TestLayersRunEachOthersPrograms(t *testing.T) {
+	markSource := checkOut(t, markRelease)
+	current, marking := buildLayer(t, "current", library.dir), buildLayer(t, markRelease, markSource)
+	for _, l := range []layer{buildLayer(t, loopCommitsRelease, checkOut(t, loopCommitsRelease)), current} {
+		t.Run("handler parses its cursor/"+l.name, func(t *testing.T) { parseCursorAfterFailure(t, l) })
+		t.Run("unit tests call a loop twice/"+l.name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), "python3", "-B", "-m", "unittest", "test_fake_run")
+			cmd.Dir, cmd.Env = "python", append(os.Environ(), "PYTHONPATH="+l.client)
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%v: %s", err, out)
+			}
+		})
+	}
+	for _, handler := range []string{"pages", "keys", "tokens"} {
+		for _, failing := range []string{"3", "publish"} {
+			name := handler + " fails at " + failing
+			t.Run("upgrade/"+name, func(t *testing.T) { newPythonJob(t, handler).finishUnder(marking, current, failing) })
+			t.Run("downgrade/"+name, func(t *testing.T) { newPythonJob(t, handler).finishUnder(current, marking, failing) })
+		}
+	}
+	t.Run("downgrade/long jobs", func(t *testing.T) { finishInterruptedIn(t, markSource) })
+}
+
+// parseCursorAfterFailure delivers three ticks with Lambda's two retries. The first attempt fails after its loop.
+func parseCursorAfterFailure(t *testing.T, l layer) {
+	t.Helper()
+	j := newPythonJob(t, "logs_its_cursor")
+	f, failing := j.deploy(l), "notify"
+	for minute := range 3 {
+		for range 3 {
+			result := f.Invoke(wrappertest.Tick(minute, failing, ""))
+			failing = ""
+			if result.FunctionError == "" {
+				break
+			}
+		}
+	}
+	j.wantEffects("1 2 3 1 2 3 1 2 3")
+}
+
+// finishUnder fails a tick at a step under one layer, and retries it under another.
+func (j *pythonJob) finishUnder(first, second layer, failing string) {
+	j.Helper()
+	j.deploy(first).MustFail(wrappertest.Tick(1, failing, ""), "ConnectionError", "step "+failing)
+	f := j.deploy(second)
+	f.MustSucceed(wrappertest.Tick(1, "", ""), singleton.Completed)
+	f.MustSucceed(wrappertest.Tick(2, "", ""), singleton.Completed)
+	j.wantEffects("1 2 3 publish 1 2 3 publish")
+}
+
+// finishInterruptedIn records the interrupted ticks of the current code, and lets the release in dir finish
+// them with its own test of interrupted.json.
+func finishInterruptedIn(t *testing.T, dir string) {
+	t.Helper()
+	pkg := filepath.Join(dir, "internal", "repo", "compat")
+	scenarios, err := os.ReadFile(filepath.Join(pkg, "interrupted_test.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	recorded := writeInterrupted(t)
+	maps.DeleteFunc(recorded, func(name string, _ interrupted) bool { return !strings.Contains(string(scenarios), `"`+name+`"`) })
+	text, err := json.Marshal(recorded)
+	if err == nil {
+		err = os.Mkdir(filepath.Join(pkg, "testdata", "current"), 0o700)
+	}
+	if err == nil {
+		err = os.WriteFile(filepath.Join(pkg, "testdata", "current", "interrupted.json"), text, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-vet=off", "-tags", "compat", "-run", "TestCompatibleWithReleases/current/interrupted")
+	cmd.Dir = pkg
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS: TestCompatibleWithReleases/current/interrupted.json/") {
+		t.Errorf("%v: %s", err, out)
+	}
+}

@@ -1,0 +1,53 @@
+"""Handlers that were written for earlier releases. Each appends its effects to the file in EFFECTS.
+
+The event's field "do" names a step that fails."""
+
+import json
+import os
+
+import solotick
+
+
+def step(event, name):
+    if event["do"] == name:
+        raise ConnectionError(f"step {name} timed out")
+    with open(os.environ["EFFECTS"], "a") as effects:
+        print(name, file=effects)
+
+
+def three_pages(run, event):
+    def page(cursor):
+        number = cursor or 1
+        step(event, str(number))
+        return [], number + 1 if number < 3 else None
+
+    return run.pages(page)
+
+
+def logs_its_cursor(event):
+    run = solotick.current()
+    if run.cursor:
+        print("resuming at page", json.loads(run.cursor))
+    if three_pages(run, event) and event["do"] == "notify":
+        raise ConnectionError("the chat webhook timed out")
+
+
+def pages(event):
+    if three_pages(solotick.current(), event):
+        step(event, "publish")
+
+
+def keys(event):
+    def list_after(after):
+        return [key for key in "123" if key > after], False
+
+    if solotick.current().items(list_after, str, lambda key, _: step(event, key)):
+        step(event, "publish")
+
+
+def tokens(event):
+    def list_page(token):
+        return {None: ([], "a"), "a": (["1"], "b"), "b": (["2", "3"], None)}[token]
+
+    if solotick.current().items(list_page=list_page, key=str, handle=lambda key, _: step(event, key)):
+        step(event, "publish")
