@@ -37,6 +37,12 @@ func TestFakeRunShowsCursorAfterFinishedLoop(t *testing.T) {
 		j.wantFake("shows cursor", `FAKE={"loopFinished":true,"final":true} CURSOR={"n":4}`, `^{"n":4}\n`)
 		j.wantFake("shows cursor", "RUNS=2", `^-\ntrue\n{"n":5,.*\nsolotick: .*empty\ntrue\nfake true 6 `)
 		j.wantFake("one page", "RUNS=2", `^-\nuploaded\nnull\n`)
+		if res, _, _ := j.run("one page", "CRASH_AT=upload"); res.Outcome != singleton.Failed {
+			j.Fatalf("%+v", res)
+		}
+		if _, out, err := j.run("one page"); err != nil || out != "null\nuploaded" {
+			j.Errorf("under the wrapper: %v; printed %q", err, out)
+		}
 	})
 }
 
@@ -60,8 +66,18 @@ func TestFakeRunWarnsAboveDefaultLimits(t *testing.T) {
 				j.Errorf("%s: the wrapper printed %q", scenario, out)
 			}
 		}
-		j.wantFake("long token", `SIZE=4094 FAKE={"maxCursor":512}`, `^true\n`)
-		j.wantFake("long token", "SIZE=4095", `^caught RunRefused`)
+	})
+}
+
+func TestPagesAcceptsTheSameLongTokensAsFakeRun(t *testing.T) {
+	t.Parallel()
+	forEachClient(t, func(j *clientJob) {
+		for _, c := range []struct{ size, want string }{{"SIZE=4095", "caught RunRefused"}, {"SIZE=4094", "true"}} { // two quotes count too
+			j.wantFake("long token", c.size+` FAKE={"maxCursor":512}`, "^"+c.want)
+			if _, out, _ := j.run("long token", c.size); !strings.HasPrefix(out, c.want) {
+				j.Errorf("%s: the wrapper printed %q, want %q", c.size, out, c.want)
+			}
+		}
 	})
 }
 
