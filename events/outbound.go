@@ -149,6 +149,10 @@ const (
 	ControlClearCursor Control = "clear_cursor"
 	ControlSkip        Control = "skip"
 	ControlStartFrom   Control = "start_from"
+
+	// ControlClose ends the reports of unfinished work without running it. The event's Tick is the newest
+	// closed tick.
+	ControlClose Control = "close"
 )
 
 // ControlChanged reports an operator's action on a job. A manual run produces two events with

@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/change"
 	"github.com/solotick/solotick/internal/ops/dispatch"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -18,9 +20,10 @@ func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j he
 	what := fmt.Sprintf("This runs %s for %s", j.Spec.Name, describeTicks(ticks, operator.Zone(j)))
 	var cautions []string
 	if f.force {
-		effect, caution := forcedEffect(j, dispatch.KeptPosition(ctx, client, j, ticks), len(ticks), f)
-		what += effect
-		cautions = append(caution, t.earlierRerun(ctx, client, j, ticks, f)...)
+		listed := dispatch.ListedFor(ctx, client, j, ticks)
+		effect, position := forcedEffect(j, listed.Resumes(), len(ticks), f)
+		what += effect + describeListed(listed, len(ticks))
+		cautions = slices.Concat(position, listedCautions(listed, operator.Zone(j)), t.earlierRerun(ctx, client, j, ticks, f))
 	}
 	readsTime := f.from != "" && !j.CatchesUp()
 	if readsTime {
@@ -56,6 +59,29 @@ func forcedEffect(j health.Job, resumes bool, ticks int, f runFlags) (effect str
 		effect += ". If a later tick's run covered a tick, that tick's items get new idempotency keys"
 	}
 	return effect, cautions
+}
+
+// describeListed returns a sentence with the unfinished work of a single tick, or "".
+func describeListed(listed dispatch.Listed, ticks int) string {
+	if ticks > 1 || len(listed.Entries) == 0 {
+		return ""
+	}
+	var texts []string
+	for _, e := range listed.Entries {
+		texts = append(texts, e.Text())
+	}
+	return ". Unfinished work: " + strings.Join(texts, "; ")
+}
+
+// listedCautions returns the reasons for which the work may need no run.
+func listedCautions(listed dispatch.Listed, zone *time.Location) (cautions []string) {
+	if listed.Requires(health.CheckLog) {
+		cautions = append(cautions, strings.TrimSuffix(health.CheckLogFirst, "."))
+	}
+	if !listed.Closed.IsZero() {
+		cautions = append(cautions, fmt.Sprintf("the tick of %s was %s", show.Moment(listed.Closed, zone), change.DescribeClosure(listed.Closure, zone)))
+	}
+	return cautions
 }
 
 // earlierRerun returns a caution if another command has already rerun one of the ticks.

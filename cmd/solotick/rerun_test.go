@@ -67,6 +67,65 @@ func TestForcedRerunOfRuleTickCoversItsInterval(t *testing.T) {
 	}
 }
 
+func TestForcedRerunAfterIgnoredErrorCoversTicksThatItCaughtUp(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Schedule: simulation.Hourly, Scheduler: true, Items: 3})
+		s.PassTicks(f, 1)
+		s.DropTicks = true
+		s.PassTicks(f, 2)
+		s.DropTicks = false
+		f.IgnoresError, f.FailAt = true, 1
+		s.PassTicks(f, 1)
+		f.IgnoresError = false
+		s.Want(exitOK, printedRun(s, "report"))
+		wantDoneOnce(s, f)
+	})
+}
+
+// The lock item keeps only the newest gap.
+func TestForcedRerunCoversReplacedGap(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Spec: `{"catchUp":"1h"}`, Schedule: simulation.Hourly, Items: 1})
+		for range 2 {
+			s.PassTicks(f, 1)
+			s.DropTicks = true
+			s.PassTicks(f, 3)
+			s.DropTicks = false
+		}
+		s.PassTicks(f, 1)
+		s.Want(exitOK, "run report --tick 2000-01-03T05:00:07Z --force", "no run covered the time from 2000-01-03T02:00:07Z")
+		s.Want(exitOK, "run report --tick 2000-01-03T09:00:07Z --force")
+		wantDoneOnce(s, f)
+	})
+}
+
+func TestForcedRangeRunsMissedTicksOfEarlierSchedule(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "export", Schedule: simulation.Hourly})
+		s.PassTicks(f, 1)
+		f.Fails = true
+		s.PassTicks(f, 3)
+		f.Fails = false
+		s.Reschedule(f, "cron(45 0/2 * * ? *)")
+		s.PassTicks(f, 1)
+		s.Want(exitOK, "run export --from 2000-01-03T03:00:00Z --to 2000-01-03T05:00:00Z --force", "3 ticks")
+		wantDoneOnce(s, f)
+	})
+}
+
+func TestForcePromptSaysToCheckLogOfTickWithoutRun(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "export", Schedule: simulation.Hourly})
+		s.PassTicks(f, 1)
+		dropTick(s, f)
+		s.PassTicks(f, 1)
+		s.Answers = "n\n"
+		s.Want(exitFailed, "run export --tick 03:00 --force", "check the log first")
+		s.Want(exitOK, "run export --tick 03:00 --force --yes", "warning", "check the log first")
+		wantDoneOnce(s, f)
+	})
+}
+
 func TestForcedRerunStartsAtManualTickOfSameMinute(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		var since time.Time

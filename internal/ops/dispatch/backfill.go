@@ -130,9 +130,12 @@ func (b *Backfill) FinishCommand(r *control.Rerun) string {
 
 // sameTick reports whether a stored tick is the delivery of a due time. An EventBridge rule fires
 // at any second of its minute.
-func (b *Backfill) sameTick(due, stored time.Time) bool {
-	return stored.Equal(due) || b.Job.Adopted() && stored.After(due) && !stored.After(operator.EndOfPrecision(due))
+func sameTick(j health.Job, due, stored time.Time) bool {
+	late := j.Adopted() && stored.After(due) && !stored.After(operator.EndOfPrecision(due))
+	return stored.Equal(due) || late
 }
+
+func (b *Backfill) sameTick(due, stored time.Time) bool { return sameTick(b.Job, due, stored) }
 
 func (b *Backfill) look(ctx context.Context) (control.State, error) {
 	s, err := b.client.Look(ctx, b.Job.Spec.Name)
@@ -330,12 +333,6 @@ func advanced(before, after control.State) bool {
 			return old.Job == l.Job && old.Cursor == l.Cursor && old.CursorTick.Equal(l.CursorTick)
 		})
 	})
-}
-
-// KeptPosition reports whether a forced run of one of the ticks does only the work that the tick has left.
-func KeptPosition(ctx context.Context, c *operator.Client, j health.Job, ticks []time.Time) bool {
-	s, _ := c.Look(ctx, j.Spec.Name) // the backfill reports the error
-	return slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return u.Resumes && slices.ContainsFunc(ticks, u.Tick.Equal) })
 }
 
 // FromFirstPage makes a new backfill ignore the position of a tick that completed with work left.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -30,26 +31,34 @@ func (b *Backfill) addManualTick(from time.Time) {
 }
 
 // since returns the start of a tick's interval, which is normally the previous tick. A single tick
-// also covers a gap that ends at it, and the items that it skipped. If the result is zero, the
-// function chooses the start.
+// also covers a gap that ends at it, and its original interval if it lost work there. If the result is
+// zero, the function chooses the start.
 func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) time.Time {
-	due := tick
+	due, delivered := tick, tick
 	if tick.Equal(b.manual) {
 		due = b.Ticks[slices.IndexFunc(b.Ticks, tick.Before)]
 	}
 	since := b.client.PreviousTick(b.Job, due)
 	if a := b.Job.Found; a != nil {
-		tick = b.client.DeliveredTick(ctx, a, s, tick)
-		since = cmp.Or(b.client.CompletedInMinute(ctx, s, tick), b.client.DeliveredTick(ctx, a, s, since))
+		delivered = b.client.DeliveredTick(ctx, a, s, tick)
+		since = cmp.Or(b.client.CompletedInMinute(ctx, s, delivered), b.client.DeliveredTick(ctx, a, s, since))
 	}
 	if b.isRange {
 		return since
 	}
-	if g := s.Gap; g != nil && g.To.Equal(tick) && !g.From.IsZero() {
+	endsAtTick := func(end time.Time) bool { return end.Equal(tick) || end.Equal(delivered) }
+	if g := s.Gap; g != nil && endsAtTick(g.To) && !g.From.IsZero() {
 		return g.From
 	}
-	if start := b.startOfSkips(ctx, tick); !start.IsZero() && start.Before(since) {
-		return b.originalStart(start)
+	ignoredError := false
+	for _, e := range ListedFor(ctx, b.client, b.Job, []time.Time{tick}).Entries {
+		if e.Kind == health.KindGap && endsAtTick(e.Last) {
+			return e.Since
+		}
+		ignoredError = ignoredError || e.Kind == health.KindIgnoredError
+	}
+	if start := b.startOfLoss(ctx, delivered, ignoredError); !start.IsZero() && start.Before(since) {
+		return b.originalStart(start, ignoredError)
 	}
 	return since
 }
@@ -57,10 +66,13 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 // noStart is how an event asks for an interval without a start. Earlier releases pass it to the handler.
 func noStart() time.Time { return time.Unix(1, 0) }
 
-// originalStart reports that a rerun covers the interval in which its tick skipped items, and returns the
+// originalStart reports that a rerun covers the interval in which its tick lost work, and returns the
 // start for its event.
-func (b *Backfill) originalStart(start time.Time) time.Time {
-	const text = "The tick skipped items, so the rerun covers its original interval, "
+func (b *Backfill) originalStart(start time.Time, ignoredError bool) time.Time {
+	text := "The tick skipped items, so the rerun covers its original interval, "
+	if ignoredError {
+		text = "The tick ignored an error, so the rerun covers its original interval, "
+	}
 	if !start.Equal(noStart()) {
 		b.Report(text + "from " + show.Moment(start, operator.Zone(b.Job)) + ".")
 		return start
@@ -86,9 +98,9 @@ func (b *Backfill) uncoveredEnd(s control.State, since, tick time.Time) time.Tim
 	return tick
 }
 
-// startOfSkips returns the start of the longest interval in which a tick skipped items. It returns
-// zero if the tick's latest completion lists no skipped items, or the history is unavailable.
-func (b *Backfill) startOfSkips(ctx context.Context, tick time.Time) (start time.Time) {
+// startOfLoss returns the start of the longest interval in which a tick skipped items or, with ignoredError,
+// completed at all. It returns zero if the tick's latest completion lost nothing, or the history is unavailable.
+func (b *Backfill) startOfLoss(ctx context.Context, tick time.Time, ignoredError bool) (start time.Time) {
 	if b.client.History == nil {
 		return start
 	}
@@ -103,11 +115,12 @@ func (b *Backfill) startOfSkips(ctx context.Context, tick time.Time) (start time
 			latest = r
 		}
 		since := cmp.Or(r.Since, noStart())
-		if len(r.Skipped) > 0 && (start.IsZero() || since.Before(start)) {
+		lost := ignoredError || len(r.Skipped) > 0
+		if lost && (start.IsZero() || since.Before(start)) {
 			start = since
 		}
 	}
-	if len(latest.Skipped) == 0 {
+	if !ignoredError && len(latest.Skipped) == 0 {
 		return time.Time{}
 	}
 	return start

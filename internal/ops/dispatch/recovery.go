@@ -30,7 +30,7 @@ const ConcurrentRuns = 10
 type DueTick struct {
 	Job    string    `json:"job" doc:"job name"`
 	Tick   time.Time `json:"tick,omitzero" doc:"the newest due time; absent if it is unknown"`
-	Reason string    `json:"not_run" doc:"reason code: attempted, paused, stopped, disabled, constant_input, after, unverified, blocked, running, delivering, expired or interrupted"`
+	Reason string    `json:"not_run" doc:"reason code: attempted, closed, paused, stopped, disabled, constant_input, after, unverified, blocked, running, delivering, expired or interrupted"`
 	Text   string    `json:"text" doc:"the reason in words"`
 
 	job   health.Job
@@ -107,15 +107,20 @@ func dueTick(ctx context.Context, c *operator.Client, j health.Job) (DueTick, er
 	if d.Reason == "" {
 		d = d.withEvent(now)
 	}
-	if d.Reason == "" {
-		d = d.verified(ctx, c, lock, first)
+	if d.Reason != "" {
+		return d, nil
 	}
-	return d, nil
+	return d.verified(ctx, c, lock, first)
 }
 
-// verified sets the reason of a tick that may have run although the lock does not show a run. The first
+// verified sets the reason of a tick whose work may be done although the lock shows no run. The first
 // argument is the earliest time that the trigger can give the tick.
-func (d DueTick) verified(ctx context.Context, c *operator.Client, lock control.State, first time.Time) DueTick {
+func (d DueTick) verified(ctx context.Context, c *operator.Client, lock control.State, first time.Time) (DueTick, error) {
+	closures, err := c.Closures(ctx, d.job)
+	if closure, found := closures.Of(d.Tick); found {
+		d.Reason, d.Text = "closed", "the tick was closed by "+closure.By
+		return d, nil
+	}
 	var ran bool
 	var historyErr error
 	if health.LastStart(lock).IsZero() { // the lock item may have been deleted since the tick ran
@@ -127,7 +132,7 @@ func (d DueTick) verified(ctx context.Context, c *operator.Client, lock control.
 		d.Reason, d.Text = "unverified", text
 		d.offered = true
 	}
-	return d
+	return d, err
 }
 
 // unexpected says why the observer did not expect a tick. Its work has then usually run, at the time

@@ -1,0 +1,81 @@
+package change
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// Close records that the unfinished work of the ticks from first to last needs no run. It does not
+// edit the lock, so it works while a run is in progress. Its error wraps the error of
+// [health.Report.CheckClose].
+func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Time) (Changed, error) {
+	name, ticks := e.Job.Spec.Name, e.describeTicks(first, last)
+	if c.Records == nil {
+		return Changed{}, fmt.Errorf("cannot close %s: %s has no sort key", ticks, c.TableLabel())
+	}
+	r, err := c.Report(ctx, e.Job)
+	if err = cmp.Or(err, r.MissedUnread); err != nil {
+		return Changed{}, err
+	}
+	if r.Closures == nil {
+		all, err := c.Closures(ctx, e.Job)
+		if err != nil {
+			return Changed{}, err
+		}
+		r = r.WithClosures(all)
+	}
+	if first.Equal(last) {
+		r = c.WithRunsOf(ctx, e.Job, r, first)
+	}
+	err = r.CheckClose(first, last)
+	if earlier, found := r.Closures.Of(first); found && !last.After(earlier.Last) && errors.Is(err, health.ErrNothingToClose) {
+		text := fmt.Sprintf("%s has nothing to close: %s was %s.", name, e.describeTicks(earlier.First, earlier.Last), DescribeClosure(earlier, operator.Zone(e.Job)))
+		return Changed{Job: name, Control: events.ControlClose, Text: text}, nil
+	}
+	if err != nil {
+		return Changed{}, fmt.Errorf("cannot close %s of %s: %w", ticks, name, err)
+	}
+	effect := fmt.Sprintf("%s will no longer list the unfinished work of %s. No run will do that work", name, ticks)
+	if err := e.Confirm(effect); err != nil {
+		return Changed{}, err
+	}
+	closure := health.Closure{First: first, Last: last, At: c.Now(), By: e.By, Reason: e.Reason}
+	if err := c.Records.Close(ctx, name, closure); err != nil {
+		return Changed{}, c.AWS.Explain(err, "dynamodb:UpdateItem", c.TableLabel())
+	}
+	return recordClosure(ctx, c, e, closure, effect), nil
+}
+
+// DescribeClosure says when, by whom and why work was closed.
+func DescribeClosure(c health.Closure, zone *time.Location) string {
+	return fmt.Sprintf("closed at %s by %s, with the reason %s", show.Moment(c.At.Truncate(time.Second), zone), c.By, show.Quote(c.Reason))
+}
+
+func (e Edit) describeTicks(first, last time.Time) string {
+	if first.Equal(last) {
+		return "tick " + e.moment(last)
+	}
+	return fmt.Sprintf("the range from %s to %s", e.moment(first), e.moment(last))
+}
+
+// recordClosure adds a stored closure to the history and describes it.
+func recordClosure(ctx context.Context, c *operator.Client, e Edit, closure health.Closure, effect string) Changed {
+	name := e.Job.Spec.Name
+	done := Changed{Job: name, Control: events.ControlClose, Changed: true, Text: effect + "."}
+	change := events.ControlChanged{Header: events.Header{Job: name, Tick: closure.Last, At: closure.At}, Control: events.ControlClose, By: e.By, Why: e.Reason}
+	if closure.First.Before(closure.Last) { // the event has only one tick
+		change.Why = operator.WithFlag("from "+closure.First.UTC().Format(time.RFC3339), e.Reason)
+	}
+	if err := c.AddToHistory(context.WithoutCancel(ctx), []events.Detail{change}); err != nil {
+		done.Warning = "the closure was stored, but is missing from the history: " + err.Error()
+	}
+	return done
+}

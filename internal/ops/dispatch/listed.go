@@ -1,0 +1,81 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/operator"
+)
+
+// Listed is what a job's list of unfinished work says about some ticks.
+type Listed struct {
+	Entries []health.Entry // the entries that include one of the ticks
+	// Closed is the newest of the ticks that an operator has closed, or zero. Closure is its closure.
+	Closed  time.Time
+	Closure health.Closure
+
+	job   health.Job
+	ticks []time.Time
+}
+
+// ListedFor looks up ascending ticks in the job's list of unfinished work. It finds nothing if
+// the job cannot be read, because the run reports that error.
+func ListedFor(ctx context.Context, c *operator.Client, j health.Job, ticks []time.Time) Listed {
+	l := Listed{job: j, ticks: ticks}
+	r, err := c.Report(ctx, j)
+	if err != nil {
+		return l
+	}
+	if len(ticks) == 1 {
+		r = c.WithRunsOf(ctx, j, r, ticks[0])
+	}
+	l.Entries = slices.DeleteFunc(r.Unfinished().All(), func(e health.Entry) bool { return !includesAny(j, e, ticks) })
+	closures, _ := c.Closures(ctx, j) // the report has none if nothing is listed
+	for _, tick := range ticks {
+		listed := func(e health.Entry) bool { return includesAny(j, e, []time.Time{tick}) }
+		if closure, found := closures.Of(tick); found && !slices.ContainsFunc(l.Entries, listed) {
+			l.Closed, l.Closure = tick, closure
+		}
+	}
+	return l
+}
+
+// includesAny reports whether an entry is about one of the due times.
+func includesAny(j health.Job, e health.Entry, dues []time.Time) bool {
+	return slices.ContainsFunc(dues, func(due time.Time) bool { return e.Includes(due) || sameTick(j, due, e.Last) })
+}
+
+// Resumes reports whether a forced run of one of the ticks does only the work that the tick has left.
+func (l Listed) Resumes() bool {
+	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool {
+		endsAtTick := slices.ContainsFunc(l.ticks, func(due time.Time) bool { return sameTick(l.job, due, e.Last) })
+		return endsAtTick && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
+	})
+}
+
+// Requires reports whether the remedy of one of the entries has a prerequisite.
+func (l Listed) Requires(p health.Prerequisite) bool {
+	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return e.Remedy.Requires(p) })
+}
+
+// RangeTicks returns a job's ticks in the inclusive range, oldest first. A range within one entry of missed
+// ticks gets that entry's ticks, because the job's schedule may have changed since they were due.
+func RangeTicks(ctx context.Context, c *operator.Client, j health.Job, from, to time.Time) ([]time.Time, error) {
+	if j.CatchesUp() {
+		return c.Ticks(ctx, j, from, to)
+	}
+	r, _ := c.Report(ctx, j) // Ticks reports the error
+	for _, e := range r.Unfinished().All() {
+		// The entry includes times up to its schedule's next due time, when another schedule may apply.
+		if !e.Includes(from) || !e.Includes(to) || to.Sub(e.Last) >= time.Minute {
+			continue
+		}
+		ticks := slices.DeleteFunc(e.Ticks(), func(tick time.Time) bool { return tick.Before(from) || tick.After(to) })
+		if len(ticks) > 0 && len(ticks) <= operator.MaxTicks {
+			return ticks, nil
+		}
+	}
+	return c.Ticks(ctx, j, from, to)
+}
