@@ -4,9 +4,20 @@ import "time"
 
 // Command is a suggested command line. The zero value means no command.
 type Command struct {
-	line string
-	runs bool // the command runs the job, so a pause or a held lock can block it
+	line   string
+	effect effect
+	tick   time.Time // the tick that a run processes; zero if it has none
+	listed bool      // it is the remedy of an entry in the list of unfinished work
 }
+
+// An effect says how a command relates to the job's work.
+type effect int
+
+const (
+	unrelated effect = iota
+	awaits           // it watches work that needs no operator yet
+	runs             // it runs the job, so a pause or a held lock can block it
+)
 
 // String returns the command line.
 func (c Command) String() string { return c.line }
@@ -14,33 +25,64 @@ func (c Command) String() string { return c.line }
 // MarshalText encodes the command line as a string.
 func (c Command) MarshalText() ([]byte, error) { return []byte(c.line), nil }
 
+func (c Command) exists() bool { return c.line != "" }
+
+// introduce returns a step with the command.
+func (c Command) introduce(text string) Step { return Step{Text: text, Command: c} }
+
 // command builds a solotick command for this job.
-func (f *Facts) command(command string, flags ...string) Command {
-	return Command{line: f.FormatCommand(append([]string{command, f.Spec.Name}, flags...)...)}
+func (f *Facts) command(verb string, flags ...string) Command {
+	return Command{line: f.FormatCommand(append([]string{verb, f.Spec.Name}, flags...)...)}
 }
 
-// runCommand builds a `solotick run` command for the job, or a `solotick exec` command if the job
+// change builds a command that needs the operator's reason.
+func (f *Facts) change(verb string, flags ...string) Command {
+	return f.command(verb, append(flags[:len(flags):len(flags)], "--reason", "...")...)
+}
+
+func (f *Facts) watch() Command {
+	return Command{line: f.command("watch").line, effect: awaits}
+}
+
+// inspect builds the command that shows what is wrong with the job's deployment.
+func (f *Facts) inspect() Command {
+	if f.Found == nil {
+		return f.command("check")
+	}
+	return Command{line: f.FormatCommand("scan", f.Found.Function.Name)}
+}
+
+// run builds a `solotick run` command that processes a tick, or a `solotick exec` command if the job
 // has no known Lambda function.
-func (f *Facts) runCommand(flags ...string) Command {
+func (f *Facts) run(tick time.Time, flags ...string) Command {
+	line := f.command("run", flags...).line
 	if !f.deployed() {
-		return Command{line: f.command("exec", flags...).line + " -- COMMAND", runs: true}
+		line = f.command("exec", flags...).line + " -- COMMAND"
 	}
-	return Command{line: f.command("run", flags...).line, runs: true}
+	return Command{line: line, effect: runs, tick: tick}
 }
 
-// rerun builds a command that runs the tick again. With force, the command runs even a
-// completed tick. rerun omits --tick if the command would reject it: no command accepts a
-// future tick, and exec does not accept a completed tick.
-func (f *Facts) rerun(force bool) Command {
-	if f.Tickless {
-		return f.runCommand()
+// runTick builds a command that runs the tick, unless it is completed by then.
+func (f *Facts) runTick() Command { return f.run(f.Tick, f.tickFlags()...) }
+
+// forceTick builds a command that runs even a completed tick.
+func (f *Facts) forceTick() Command {
+	if f.Tickless || !f.deployed() { // `solotick exec` has no --force flag
+		return f.runTick()
 	}
-	var flags []string
-	if !f.Tick.IsZero() && !f.Tick.After(f.Now) && (f.deployed() || f.State.Tick.Before(f.Tick)) {
-		flags = []string{"--tick", f.Tick.UTC().Format(time.RFC3339Nano)}
-	}
-	if force && f.deployed() { // `solotick exec` has no --force flag
-		flags = append(flags, "--force")
-	}
-	return f.runCommand(flags...)
+	return f.run(f.Tick, append(f.tickFlags(), "--force")...)
 }
+
+// tickFlags omits --tick if the command would reject it: no command accepts a future tick, and exec
+// does not accept a completed tick.
+func (f *Facts) tickFlags() []string {
+	if f.Tickless || f.Tick.IsZero() || f.Tick.After(f.Now) {
+		return nil
+	}
+	if !f.deployed() && !f.State.Tick.Before(f.Tick) {
+		return nil
+	}
+	return []string{"--tick", exact(f.Tick)}
+}
+
+func exact(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

@@ -5,137 +5,141 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/toolkit/show"
-	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // unfinished diagnoses a job with FinishWithin that has started a tick but not finished it. The
 // unfinished tick is either f.Tick or an earlier tick that f.Tick is waiting for.
-func unfinished(f *Facts) *Diagnosis {
+func unfinished(f *Facts) *finding {
 	c := f.State.Chain
 	if c == nil || !f.Tick.After(f.State.Tick) {
 		return nil
 	}
-	started := f.forRun(&control.Record{Tick: c.Tick})
-	a := started.explainChain()
+	found := explainChain(f.forRun(&control.Record{Tick: c.Tick}))
 	if f.Tick.After(c.Tick) {
-		a.Reason, a.Text = Queued, f.name()+" is waiting for an earlier tick. "+a.Text
+		found.reason = Queued
+		found.text = f.name() + " is waiting for an earlier tick. " + found.text
 	}
-	return a
+	return found
 }
 
-func (f *Facts) explainChain() *Diagnosis {
+func explainChain(f *Facts) *finding {
+	failure := failedAttempt(f)
+	halt := halted(f, failure != nil)
+	switch {
+	case halt != nil && failure != nil:
+		halt.notes = []string{failure.text}
+		halt.also = failure.also
+		halt.says |= failure.says
+		return halt
+	case halt != nil:
+		return halt
+	case failure != nil:
+		return failure
+	}
+	found := &finding{reason: Continued, text: f.name() + " is in progress.", next: f.watch().introduce(waitOrWatch)}
+	if f.State.Held() {
+		found.reason = Running
+	}
+	return found
+}
+
+// halted diagnoses an unfinished tick that the observer does not continue now, or that is overdue.
+func halted(f *Facts, failing bool) *finding {
 	s := f.State
-	a := &Diagnosis{Reason: Continued, Text: f.name() + " is in progress.", Next: "Wait for it, or watch it:", Command: f.command("watch")}
 	report := health.Assess(f.Job, s, history.Watched{}, time.Time{}, f.Now) // a started tick depends only on the lock
-	if s.Held() {
-		a.Reason = Running
+	waitEnd := health.WaitUntil(s, f.Now)
+	halt := func(reason Reason, text string, next Step) *finding {
+		return &finding{reason: reason, text: f.name() + " " + text + ".", next: next}
 	}
-	failing, waitEnd := f.explainFailure(a), health.WaitUntil(s, f.Now)
-	halted := func(reason Reason, text string) {
-		if failing {
-			a.Notes = append([]string{a.Text}, a.Notes...)
-		}
-		a.Reason, a.Text, a.Command = reason, f.name()+" "+text+".", f.command("resume")
-	}
+	resume, skip := f.command("resume"), f.change("progress", "--skip")
 	switch c := s.Chain; {
 	case c.Skipping:
-		halted(Stopped, "is being skipped")
-		a.Next, a.Command = "If the command that skips the tick was interrupted, run that command again:", f.command("progress", "--skip", "--reason", "...")
+		return halt(Stopped, "is being skipped", skip.introduce("If the command that skips the tick was interrupted, run that command again:"))
 	case f.deployed() && f.Spec.Partitions == 0 && len(s.Partitions) > 0:
-		halted(Blocked, "has unfinished partitions, but the job no longer sets Partitions")
-		a.Next, a.Command = "Deploy the job with Partitions until the tick is completed, or skip the tick:", f.command("progress", "--skip", "--reason", "...")
+		return halt(Blocked, "has unfinished partitions, but the job no longer sets Partitions",
+			skip.introduce("Deploy the job with Partitions until the tick is completed, or skip the tick:"))
+	case s.Rests && s.Paused != nil:
+		return halt(Paused, "is suspended because the job is paused "+f.words.Pause(*s.Paused), endOfPause(f))
 	case s.Rests:
-		text := "is suspended because the job is paused"
-		if s.Paused != nil {
-			text += " " + f.words.Pause(*s.Paused)
-		}
-		halted(Paused, text)
-		a.Next, a.Command = f.endOfPause()
+		return halt(Paused, "is suspended because the job is paused", endOfPause(f))
+	case c.StoppedBy != "" && f.Disabled:
+		return halt(Stopped, "was stopped by "+c.StoppedBy, resume.introduce("To continue:"))
 	case c.StoppedBy != "":
-		halted(Stopped, "was stopped by "+c.StoppedBy)
-		if a.Next = "The work continues at the next tick. To continue now:"; f.Disabled {
-			a.Next = "To continue:"
-		}
+		return halt(Stopped, "was stopped by "+c.StoppedBy, resume.introduce("The work continues at the next tick. To continue now:"))
 	case !report.Overdue.IsZero():
-		halted(Overdue, "is overdue: "+report.Cause)
-		a.Next = "To continue now, with a new deadline:"
-		if !failing && !waitEnd.IsZero() {
-			a.Next = "To end the wait now:"
-		} else if !failing && health.Resumes(s, f.Now) && !report.Neglected(f.Now) {
-			a.Next, a.Command = "If the cursor does not approach the end of the data, pause the job:", f.command("pause", "--reason", "...")
-		}
-	case !failing && !waitEnd.IsZero() && report.Phase == phase.Delayed:
-		halted(Continued, "is waiting: "+show.Wait(waitEnd, f.Zone))
-		if a.Next = "The observer continues the tick after the wait. To end the wait now:"; !health.Resumes(s, f.Now) {
-			a.Next = "The FinishWithin period ends first, so the work continues at the first tick after the wait. To end the wait now:"
-		}
+		found := halt(Overdue, "is overdue: "+report.Cause, afterDeadline(f, report, failing))
+		found.says = jobFailing // the cause includes the failure
+		return found
+	case failing, waitEnd.IsZero(), report.Phase != phase.Delayed:
+		return nil
 	}
-	return a
+	text := "The observer continues the tick after the wait. To end the wait now:"
+	if !health.Resumes(s, f.Now) {
+		text = "The FinishWithin period ends first, so the work continues at the first tick after the wait. To end the wait now:"
+	}
+	return halt(Continued, "is waiting: "+show.Wait(waitEnd, f.Zone), resume.introduce(text))
 }
 
-// explainFailure reports whether the job or one of its partitions is failing. If so, it describes
-// the failure in the diagnosis.
-func (f *Facts) explainFailure(a *Diagnosis) bool {
-	worst, subject := health.Worst(f.State, f.Now), f.name()
+// afterDeadline returns the next step for an overdue tick.
+func afterDeadline(f *Facts, report health.Report, failing bool) Step {
+	switch {
+	case failing:
+	case !health.WaitUntil(f.State, f.Now).IsZero():
+		return f.command("resume").introduce("To end the wait now:")
+	case health.Resumes(f.State, f.Now) && !report.Neglected(f.Now):
+		return f.change("pause").introduce("If the cursor does not approach the end of the data, pause the job:")
+	}
+	return f.command("resume").introduce("To continue now, with a new deadline:")
+}
+
+// failedAttempt diagnoses the failure of the job or of its worst partition. It returns nil if neither is failing.
+func failedAttempt(f *Facts) *finding {
+	worst := health.Worst(f.State, f.Now)
 	lock := worst.State
-	if len(f.State.Partitions) > 0 {
+	found := &finding{also: movePartitionCursor(f, worst.Partition)}
+	var failure, log string
+	switch failed := health.Failed(lock, f.Now); {
+	case f.Dead && f.State.Held():
+		found.reason, failure = DeadHolder, "has died"
+	case failed && lock.Held():
+		found.reason, failure = DeadHolder, show.Failure(lock, f.Now)
+	case failed:
+		run := *lock.Prev
+		run.Err = f.errorOf(lock.Prev)
+		lock.Prev = &run
+		found.reason, found.says = Reason(run.Outcome), wholeError
+		failure, log = show.Failure(lock, f.Now), logHint(f, run.LogStream)
+	case worst.Stuck(f.Now):
+		found.reason = NoTrace
+		failure = fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", worst.Attempts)
+	default:
+		return nil
+	}
+	subject := f.name()
+	if p := worst.Partition; p != nil {
+		subject += fmt.Sprint(": partition ", p.Index)
+	} else if len(f.State.Partitions) > 0 {
 		subject += ": the final step"
 	}
-	if p := worst.Partition; p != nil {
-		subject = fmt.Sprintf("%s: partition %d", f.name(), p.Index)
-		if p.Status == control.PartitionFailed && p.State.Cursor != "" && health.LoopState(p.State.Cursor) == "" && !loopsOverItems(p.State.Cursor) {
-			a.Also = append(a.Also, Step{
-				"If every run fails at cursor " + show.Quote(p.State.Cursor) + ", move the cursor:",
-				f.command("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR", "--reason", "..."),
-			})
-		}
-	}
-	failure, log := show.Failure(lock, f.Now), ""
-	switch {
-	case f.Dead && f.State.Held():
-		a.Reason, failure = DeadHolder, "has died"
-	case failure != "" && lock.Held():
-		a.Reason = DeadHolder
-	case failure != "":
-		a.Reason, log = Reason(lock.Prev.Outcome), f.logHint(lock.Prev.LogStream)
-	case worst.Stuck(f.Now):
-		a.Reason, failure = NoTrace, fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", worst.Attempts)
-	default:
-		return false
-	}
-	a.Text = subject + " " + failure + "."
-	a.Next, a.Command = log+"The observer will retry it. To retry without a delay:", f.command("resume")
+	retry := "The observer will retry it. To retry without a delay:"
 	if !health.Resumes(f.State, f.Now) {
-		a.Next = log + "The FinishWithin period allows no further attempt, so the next tick retries it. To retry now:"
+		retry = "The FinishWithin period allows no further attempt, so the next tick retries it. To retry now:"
 	}
-	return true
+	found.text = subject + " " + failure + "."
+	found.next = f.command("resume").introduce(log + retry)
+	return found
 }
 
-// addProgress adds the progress of the job's unfinished tick to the diagnosis.
-func (f *Facts) addProgress(a *Diagnosis) {
-	if s := f.State; s.Chain != nil {
-		a.Chain, a.Partitions = s.Chain, s.Partitions
-		a.Notes = append([]string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(s.Chain.Tick), show.Chain(s, f.Now))}, a.Notes...)
+// movePartitionCursor returns the step for a partition that has failed at the handler's own cursor.
+func movePartitionCursor(f *Facts, p *control.Partition) []Step {
+	if p == nil || p.Status != control.PartitionFailed || !isHandlerCursor(p.State.Cursor) {
+		return nil
 	}
-}
-
-// totalWork formats the total running time of a completed tick, summed over all of its invocations.
-func (f *Facts) totalWork(last events.RunEnded) string {
-	n := 1
-	for _, d := range f.Runs {
-		if r, is := d.(events.RunEnded); is && !last.Forced && r.Outcome == string(singleton.Continued) {
-			n++
-			last.WorkedMS += r.WorkedMS
-		}
-	}
-	if n == 1 {
-		return worked(last)
-	}
-	return worked(last) + ", summed over " + show.Invocations(n)
+	move := f.change("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR")
+	return []Step{move.introduce("If every run fails at cursor " + show.Quote(p.State.Cursor) + ", move the cursor:")}
 }

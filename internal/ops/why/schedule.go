@@ -12,73 +12,93 @@ import (
 const maxDeliveryDelay = 90 * time.Second
 
 // inFuture diagnoses a tick that is not due yet.
-func inFuture(f *Facts) *Diagnosis {
+func inFuture(f *Facts) *finding {
 	if !f.Tick.After(f.Now) {
 		return nil
 	}
-	a := &Diagnosis{
-		Reason: NotDue, Text: fmt.Sprintf("%s is not due yet: %s is in the future.", f.Spec.Name, f.words.Tick(f.Tick)),
-		Next: "To process what is due now:", Command: f.runCommand("--tick", "now"),
-	}
+	next := f.run(time.Time{}, "--tick", "now").introduce("To process what is due now:")
 	if !f.deployed() {
-		a.Next, a.Command = "To run it now, without a tick:", f.rerun(false)
+		next = f.runTick().introduce("To run it now, without a tick:")
 	}
 	if !f.NextTick.IsZero() && !f.NextTick.Equal(f.Tick) {
-		a.Next = fmt.Sprintf("The next tick is at %s. %s", f.words.Tick(f.NextTick), a.Next)
+		next.Text = fmt.Sprintf("The next tick is at %s. %s", f.words.Tick(f.NextTick), next.Text)
 	}
-	return a
+	return &finding{reason: NotDue, text: fmt.Sprintf("%s is not due yet: %s is in the future.", f.Spec.Name, f.words.Tick(f.Tick)), next: next}
 }
 
 // beforeEpoch diagnoses a requested time before 1970, which is usually a typo.
-func beforeEpoch(f *Facts) *Diagnosis {
+func beforeEpoch(f *Facts) *finding {
 	if f.Tick.IsZero() || f.Tick.UnixMilli() > 0 {
 		return nil
 	}
-	return &Diagnosis{
-		Reason: NotDue, Text: fmt.Sprintf("%s was not due at %s: there are no ticks before 1970.", f.Spec.Name, f.words.Tick(f.Tick)),
-		Next: "Check the year, or diagnose the latest tick:", Command: f.command("why"),
+	return &finding{
+		reason: NotDue, text: fmt.Sprintf("%s was not due at %s: there are no ticks before 1970.", f.Spec.Name, f.words.Tick(f.Tick)),
+		next: f.command("why").introduce("Check the year, or diagnose the latest tick:"),
 	}
 }
 
 // notDue diagnoses a requested time at which the job is not scheduled to run.
-func notDue(f *Facts) *Diagnosis {
-	if f.Tick.IsZero() || f.Due || f.Before.IsZero() && f.Next.IsZero() {
+func notDue(f *Facts) *finding {
+	scheduleKnown := !f.Before.IsZero() || !f.Next.IsZero()
+	if f.Tick.IsZero() || f.Due || !scheduleKnown {
 		return nil
 	}
 	schedule := f.Spec.Schedule
 	if f.Spec.TimeZone != "" {
 		schedule += " in " + f.Spec.TimeZone
 	}
-	a := &Diagnosis{Reason: NotDue, Text: fmt.Sprintf("%s is not due at %s: its schedule is %s.", f.Spec.Name, f.words.Tick(f.Tick), schedule)}
-	if f.Before.IsZero() {
-		a.Next = fmt.Sprintf("The first tick is at %s.", f.words.Tick(f.Next))
-		return a
+	next := Step{Text: fmt.Sprintf("The first tick is at %s.", f.words.Tick(f.Next))}
+	if !f.Before.IsZero() {
+		next = f.command("why", "--at", exact(f.Before)).introduce(fmt.Sprintf("To diagnose the previous tick, %s:", f.words.Tick(f.Before)))
 	}
-	a.Next = fmt.Sprintf("To diagnose the previous tick, %s:", f.words.Tick(f.Before))
-	a.Command = f.command("why", "--at", f.Before.UTC().Format(time.RFC3339))
-	return a
+	return &finding{reason: NotDue, text: fmt.Sprintf("%s is not due at %s: its schedule is %s.", f.Spec.Name, f.words.Tick(f.Tick), schedule), next: next}
 }
 
 // disabled diagnoses a tick that did not run because the job's schedule is disabled.
-func disabled(f *Facts) *Diagnosis {
+func disabled(f *Facts) *finding {
 	if !f.Disabled || f.superseded() {
 		return nil
 	}
-	if f.Spec.After != "" {
-		return f.disabledFollower()
+	text, next := f.name()+" was not delivered because the schedule is disabled in the stack.", "Enable the schedule and deploy."
+	switch {
+	case f.Spec.After != "":
+		return disabledFollower(f)
+	case f.OutsideDates:
+		return outsideDates(f)
+	case f.Adopted():
+		text, next = noRecordedRun(f), "Enable its trigger."
+	case f.Health.Off != "":
+		text = f.name() + " has no recorded run, and the schedule " + show.Disabled(f.Health.Off) + "."
+		next = "Restore the schedule; a deployment without changes does not restore it."
 	}
-	if f.Adopted() {
-		return &Diagnosis{Reason: Disabled, Text: f.name() + " has no recorded run.", Next: "Enable its trigger. To run it now:", Command: f.rerun(false)}
+	return &finding{reason: Disabled, text: text, next: f.runTick().introduce(next + " To run it now:")}
+}
+
+// outsideDates diagnoses a tick before the schedule's start date or after its end date.
+func outsideDates(f *Facts) *finding {
+	ended := !f.Ends.IsZero() && f.Ends.Before(f.Now)
+	if ended && !f.Tick.After(f.Ends) {
+		return nil
 	}
-	text, next := " was not delivered because the schedule is disabled in the stack.", "Enable the schedule and deploy."
-	if f.Health.Off != "" {
-		text, next = " has no recorded run, and the schedule "+show.Disabled(f.Health.Off)+".", "Restore the schedule; a deployment without changes does not restore it."
+	return &finding{
+		reason: Disabled, text: f.name() + " was not due, because it is outside the schedule's start and end dates.",
+		next: Step{Text: "If the job should run, change those dates."},
 	}
-	return &Diagnosis{Reason: Disabled, Text: f.name() + text, Next: next + " To run it now:", Command: f.rerun(false)}
+}
+
+// unpermitted diagnoses a function whose role cannot acquire the lock. Its runs leave no record.
+func unpermitted(f *Facts) *finding {
+	if f.MissingPolicy == "" || f.superseded() {
+		return nil
+	}
+	return &finding{
+		reason: Blocked, text: f.name() + " cannot run: " + f.MissingPolicy + ".", says: missingPolicy,
+		next: f.inspect().introduce("After you fix the role, check the function:"),
+	}
 }
 
 // justDue diagnoses a tick that became due so recently that its run may not be recorded yet.
-func justDue(f *Facts) *Diagnosis {
+func justDue(f *Facts) *finding {
 	contends := f.Spec.Contend()
 	if f.State.Held() {
 		// The run may wait for the lock until it times out, for example under the Wait policy.
@@ -91,62 +111,64 @@ func justDue(f *Facts) *Diagnosis {
 	if f.State.Held() {
 		status = "may be waiting for the lock, which is held by " + f.words.Holder(f.State)
 	}
-	return &Diagnosis{
-		Reason: JustDue, Text: fmt.Sprintf("%s was due %s, and %s.", f.name(), show.Ago(f.Now, f.Tick), status),
-		Next: "Wait a minute, or watch the job:", Command: f.command("watch"),
+	return &finding{
+		reason: JustDue, text: fmt.Sprintf("%s was due %s, and %s.", f.name(), show.Ago(f.Now, f.Tick), status),
+		next: f.watch().introduce("Wait a minute, or watch the job:"),
 	}
 }
 
-// unreadable returns an Unknown diagnosis if the tick's records could not be read.
-func unreadable(f *Facts) *Diagnosis {
+// unreadable diagnoses a tick whose records could not be read.
+func unreadable(f *Facts) *finding {
 	if len(f.ReadErrors) == 0 || f.superseded() {
 		return nil
 	}
-	return &Diagnosis{
-		Reason: Unknown, Text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.name()),
-		Next: "Fix the read errors below and retry, or run the tick:", Command: f.rerun(false),
+	return &finding{
+		reason: Unknown, text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.name()),
+		next: f.runTick().introduce("Fix the read errors below and retry, or run the tick:"),
 	}
-}
-
-// covered diagnoses a tick that has no recorded run although a later tick is completed.
-func covered(f *Facts) *Diagnosis {
-	if !f.superseded() {
-		return nil
-	}
-	return &Diagnosis{Reason: Covered, Text: fmt.Sprintf("%s has no recorded run.", f.name())}
 }
 
 // noTrace diagnoses a scheduled tick that has no record at all.
-func noTrace(f *Facts) *Diagnosis {
+func noTrace(f *Facts) *finding {
 	if !f.Due {
 		return nil
 	}
-	a := &Diagnosis{
-		Reason: NoTrace, Text: fmt.Sprintf("%s has no recorded run: the tick was not delivered, the function did not start or could not reach the lock table, or the run's events were lost.", f.name()),
-		Next: "To run it now:", Command: f.rerun(false),
+	found := &finding{reason: NoTrace, text: noRecordedRun(f), next: f.runTick().introduce("To run it now:")}
+	if droppedByOutage(f) || f.predatesAdoption() {
+		return found
 	}
-	if f.Logs != "" {
-		a.Next = fmt.Sprintf("Check the log group %s, then run the tick:", f.Logs)
+	found.text = f.name() + " has no recorded run: the tick was not delivered, the function did not start or could not reach the lock table, or the run's events were lost."
+	if f.Logs != "" && !f.Adopted() { // see cautiously
+		found.next.Text = fmt.Sprintf("Check the log group %s, then run the tick:", f.Logs)
 	}
-	return a
+	return found
+}
+
+func noRecordedRun(f *Facts) string {
+	if f.predatesAdoption() && !droppedByOutage(f) {
+		return f.name() + " has no recorded run, but it may have run before the function became a job."
+	}
+	return f.name() + " has no recorded run."
 }
 
 // neverRun is the fallback for a job with no known schedule and no relevant run.
-func neverRun(f *Facts) *Diagnosis {
-	a := &Diagnosis{Reason: Unknown, Next: "To run it now:", Command: f.rerun(false)}
+func neverRun(f *Facts) *finding {
+	runNow := f.runTick().introduce("To run it now:")
 	switch {
 	case f.Tick.IsZero() && f.Health.Cause != "":
-		a.Reason, a.Text = NoTrace, f.Spec.Name+" is overdue: "+f.Health.Cause+"."
+		return &finding{reason: NoTrace, text: f.Spec.Name + " is overdue: " + f.Health.Cause + ".", next: runNow, says: jobOverdue}
 	case !f.State.Exists && f.Adopted():
-		a.Reason, a.Text = NoTrace, f.Spec.Name+" has no recorded run since the function became a job."
-		a.Next, a.Command = "Wait for its next tick.", Command{}
+		return &finding{
+			reason: NoTrace, text: f.Spec.Name + " has no recorded run since the function became a job.",
+			next: Step{Text: "Wait for its next tick."},
+		}
 	case !f.State.Exists:
-		a.Reason, a.Text = NoTrace, fmt.Sprintf("%s has never run: the lock table has no item for it.", f.Spec.Name)
-		a.Next, a.Command = "Check the schedule or program that should start it.", Command{}
+		return &finding{
+			reason: NoTrace, text: f.Spec.Name + " has never run: the lock table has no item for it.",
+			next: Step{Text: "Check the schedule or program that should start it."},
+		}
 	case !f.Tick.IsZero():
-		a.Text = fmt.Sprintf("%s has no recorded run.", f.name())
-	default:
-		a.Text = fmt.Sprintf("Nothing prevents %s from running: its lock is free and the job is not paused.", f.Spec.Name)
+		return &finding{reason: Unknown, text: noRecordedRun(f), next: runNow}
 	}
-	return a
+	return &finding{reason: Unknown, text: fmt.Sprintf("Nothing prevents %s from running: its lock is free and the job is not paused.", f.Spec.Name), next: runNow}
 }

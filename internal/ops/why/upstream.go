@@ -2,70 +2,73 @@ package why
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
-
-	"github.com/solotick/solotick/events"
 )
 
+func upstreamNames(f *Facts) string { return strings.Join(f.Upstream(), " and ") }
+
 // disabledFollower diagnoses a disabled job with After, which has no schedule to enable.
-func (f *Facts) disabledFollower() *Diagnosis {
-	return &Diagnosis{
-		Reason: Disabled, Text: fmt.Sprintf("%s did not start after %s, because the job is disabled.", f.name(), strings.Join(f.Upstream(), " and ")),
-		Next: "Enable the job; under `solotick up`, remove it from --off, or correct the After setting if `up` has rejected it. To run it now:", Command: f.rerun(false),
+func disabledFollower(f *Facts) *finding {
+	return &finding{
+		reason: Disabled, text: fmt.Sprintf("%s did not start after %s, because the job is disabled.", f.name(), upstreamNames(f)),
+		next: f.runTick().introduce("Enable the job; under `solotick up`, remove it from --off, or correct the After setting if `up` has rejected it. To run it now:"),
 	}
 }
 
 // completedOverGap diagnoses a tick of a job with After whose handler ran although its interval has a
 // gap, such as a skipped upstream tick. A rerun that covers the gap ends this diagnosis.
-func completedOverGap(f *Facts) *Diagnosis {
-	i := slices.IndexFunc(f.Runs, func(d events.Detail) bool {
-		r, is := d.(events.RunEnded)
-		return is && r.Outcome == "completed"
-	})
+func completedOverGap(f *Facts) *finding {
+	r, found := f.completion()
 	gap := f.State.Gap
-	if f.Spec.After == "" || i < 0 || gap == nil || gap.From.IsZero() {
+	if f.Spec.After == "" || !found || r.Forced {
 		return nil
 	}
-	r, _ := f.Runs[i].(events.RunEnded)
-	if r.Forced || gap.To.Sub(r.Since) < time.Second || f.Tick.Sub(gap.From) < time.Second { // the stored bounds are rounded outward to seconds
+	if gap == nil || gap.From.IsZero() {
 		return nil
 	}
-	return &Diagnosis{
-		Reason: Gap,
-		Text:   fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.name(), f.words.Time(r.At), f.words.Interval("the time from ", gap.From, gap.To)),
-		Next:   fmt.Sprintf("Rerun that period of %s first. Then run this tick again:", strings.Join(f.Upstream(), " and ")), Command: f.rerun(true),
+	if gap.To.Sub(r.Since) < time.Second || f.Tick.Sub(gap.From) < time.Second { // the stored bounds are rounded outward to seconds
+		return nil
+	}
+	if len(f.all.Of(gap.To).Entries) == 0 { // an operator has closed the gap
+		return nil
+	}
+	interval := f.words.Interval("the time from ", gap.From, gap.To)
+	rerun := f.forceTick()
+	rerun.tick = gap.To // it does the work of the gap's entry
+	return &finding{
+		reason: Gap, text: fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.name(), f.words.Time(r.At), interval),
+		next:  rerun.introduce(fmt.Sprintf("Rerun that period of %s first. Then run this tick again:", upstreamNames(f))),
+		final: !gap.To.After(f.Tick) && gap.From.Sub(r.Since) > -time.Second, // otherwise the gap also includes other ticks
 	}
 }
 
 // waiting diagnoses a tick of a job with After that its upstream jobs have not completed.
-func waiting(f *Facts) *Diagnosis {
-	if f.Spec.After == "" || f.superseded() || f.Tick.IsZero() && f.State.Prev != nil {
+func waiting(f *Facts) *finding {
+	ranWithoutTick := f.Tick.IsZero() && f.State.Prev != nil
+	if f.Spec.After == "" || f.superseded() || ranWithoutTick {
 		return nil
 	}
-	if f.Problem != "" {
-		d := &Diagnosis{
-			Reason: Blocked, Text: fmt.Sprintf("%s does not start: %s.", f.name(), f.Problem),
-			Next: "After you correct the setting, check the job:", Command: f.command("status"),
-		}
+	switch w := f.Health.Waiting; {
+	case f.Problem != "":
+		next := f.command("status").introduce("After you correct the setting, check the job:")
 		if f.Found != nil {
-			d.Next, d.Command = "After you correct the setting, check the function:", Command{line: f.FormatCommand("scan", f.Found.Function.Name)}
+			next = f.inspect().introduce("After you correct the setting, check the function:")
 		}
-		return d
-	}
-	w := f.Health.Waiting
-	if w == nil && f.Health.Cause != "" {
-		return &Diagnosis{Reason: Overdue, Text: fmt.Sprintf("%s is overdue: %s.", f.name(), f.Health.Cause), Next: "Check the observer:", Command: f.command("check")}
-	}
-	if w == nil {
-		return &Diagnosis{
-			Reason: Waiting, Text: fmt.Sprintf("%s has not started: the observer starts the job after %s completes a new tick.", f.name(), strings.Join(f.Upstream(), " and ")),
-			Next: "Wait, or watch the job:", Command: f.command("watch"),
+		return &finding{reason: Blocked, text: fmt.Sprintf("%s does not start: %s.", f.name(), f.Problem), next: next}
+	case w != nil:
+		return &finding{
+			reason: Waiting, text: fmt.Sprintf("%s %s.", f.name(), w.Text),
+			next: Command{line: f.FormatCommand("why", w.For[0])}.introduce("The job starts by itself afterward. To diagnose the upstream job:"),
+		}
+	case f.Health.Cause != "":
+		return &finding{
+			reason: Overdue, text: fmt.Sprintf("%s is overdue: %s.", f.name(), f.Health.Cause),
+			next: f.command("check").introduce("Check the observer:"),
 		}
 	}
-	return &Diagnosis{
-		Reason: Waiting, Text: fmt.Sprintf("%s %s.", f.name(), w.Text),
-		Next: "The job starts by itself afterward. To diagnose the upstream job:", Command: Command{line: f.FormatCommand("why", w.For[0])},
+	return &finding{
+		reason: Waiting, text: fmt.Sprintf("%s has not started: the observer starts the job after %s completes a new tick.", f.name(), upstreamNames(f)),
+		next: f.watch().introduce("Wait, or watch the job:"),
 	}
 }

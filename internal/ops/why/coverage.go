@@ -1,0 +1,119 @@
+package why
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// coverage says whether a later run's interval includes the tick.
+type coverage struct {
+	by      string      // the run that processed the tick's work, or ""
+	gap     *events.Gap // the skipped interval that includes the tick, or nil
+	resumed time.Time   // the start of the next interval that a recorded run processed, or zero
+}
+
+func coverageOf(f *Facts) (c coverage) {
+	for _, d := range f.Since {
+		switch d := d.(type) {
+		case events.RunEnded:
+			tick := cmp.Or(d.RunsTick, d.Tick)
+			unknownInterval := d.Forced && d.Since.IsZero()
+			if d.Outcome != string(singleton.Completed) || tick.Before(f.Tick) || unknownInterval {
+				continue
+			}
+			if d.Since.Before(f.Tick) {
+				return coverage{by: "the run for tick " + f.words.Tick(tick)}
+			}
+			c.resumed = cmp.Or(c.resumed, d.Since)
+		case events.Gap:
+			if f.Tick.After(d.From) && !f.Tick.After(d.To) {
+				c.gap = &d
+			}
+		}
+	}
+	if c.gap == nil && f.InStoredGap() {
+		c.gap = &events.Gap{From: f.State.Gap.From, To: f.State.Gap.To}
+	}
+	// The run that processed this tick may be missing from the history. However, a completed run
+	// always catches up as far back as CatchUp allows, so a tick within that limit was processed.
+	limit := f.Spec.WithDefaults().CatchUp
+	unlimited := limit == 0 && c.resumed.IsZero()
+	if c.gap == nil && (unlimited || f.Tick.After(f.State.Tick.Add(-limit))) {
+		c.by = "a later run"
+	}
+	return c
+}
+
+// coveredBy describes the later run that did the tick's work, or returns "".
+func coveredBy(f *Facts) string {
+	if !f.CatchesUp() {
+		return ""
+	}
+	return coverageOf(f).by
+}
+
+// supersededReason returns the reason code of a tick that had not run when a later tick completed.
+func supersededReason(f *Facts) Reason {
+	switch {
+	case !f.superseded(), coveredBy(f) != "":
+		return Covered
+	case f.CatchesUp() && coverageOf(f).gap != nil:
+		return Gap
+	}
+	return Unknown
+}
+
+// covered diagnoses a tick that has no recorded run although a later tick is completed.
+func covered(f *Facts) *finding {
+	if !f.superseded() {
+		return nil
+	}
+	found := &finding{reason: supersededReason(f), text: noRecordedRun(f)}
+	if found.reason == Gap {
+		found.next = f.forceTick().introduce(uncovered(f, coverageOf(f).gap))
+	}
+	return found
+}
+
+// skippedByOperator diagnoses a tick that an operator skipped with `solotick progress --skip`,
+// unless a run has processed the tick's work since.
+func skippedByOperator(f *Facts) *finding {
+	gap := coverageOf(f).gap
+	// A gap from --skip ends exactly at gap.Tick. A gap that ends earlier was caused by the CatchUp
+	// limit, not by an operator.
+	if gap == nil || (!gap.Tick.Equal(gap.To) && f.superseded()) {
+		return nil
+	}
+	by := "an operator"
+	for _, d := range f.Since {
+		if skip, is := d.(events.ControlChanged); is && skip.Control == events.ControlSkip && skip.Tick.Equal(gap.To) {
+			by = fmt.Sprintf("%s at %s: %s", skip.By, f.words.Time(skip.At), skip.Why)
+		}
+	}
+	return &finding{
+		reason: Gap, text: fmt.Sprintf("%s was skipped by %s.", f.name(), by), says: skippedOnPurpose,
+		next: f.forceTick().introduce(uncovered(f, gap)),
+	}
+}
+
+func uncovered(f *Facts, gap *events.Gap) string {
+	return "No run covered " + f.words.Interval("the time from ", gap.From, gap.To) + ". To run this tick:"
+}
+
+// nextCovers returns advice for an unprocessed tick, such as whether the next tick will catch up on
+// the work.
+func nextCovers(f *Facts) string {
+	switch {
+	case f.Tick.IsZero():
+		return "To run it again:"
+	case f.Disabled:
+		return "To run it now:"
+	case f.Tick.After(f.NextSince) && f.CatchesUp():
+		return "The next tick will cover this interval. To run it now:"
+	}
+	return "The next tick will not cover this interval. To run it now:"
+}

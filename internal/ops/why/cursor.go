@@ -1,0 +1,165 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// A position is the cursor of unfinished work: of the job's tick, a partition or a forced rerun.
+type position struct {
+	subject string        // names the work at the start of a sentence
+	lock    control.State // the lock that the work runs under
+	cursor  string
+	flags   []string // select this cursor in `solotick progress`
+	restart Command
+	// ownsLastRun reports whether the lock's last run was for this work.
+	ownsLastRun bool
+}
+
+// edit builds the command that changes the cursor.
+func (p position) edit(f *Facts, cursor string) Command {
+	return f.change("progress", slices.Concat(p.flags, []string{"--set-cursor", cursor})...)
+}
+
+func positions(f *Facts) (all []position) {
+	s := f.State
+	rerun := s.Rerun != nil && !s.Rerun.Done
+	rerunRanLast := rerun && health.LastRun(s).Tick.Equal(s.Rerun.Tick)
+	if s.CursorTick.After(s.Tick) {
+		all = append(all, position{
+			subject: "Tick " + f.words.Tick(s.CursorTick), lock: s, cursor: s.Cursor,
+			restart: f.change("progress", "--clear-cursor"), ownsLastRun: !rerunRanLast,
+		})
+	}
+	for _, p := range s.Partitions {
+		if p.Status == control.PartitionDone || !p.State.CursorTick.Equal(s.CursorTick) {
+			continue
+		}
+		index := strconv.Itoa(p.Index)
+		all = append(all, position{
+			subject: "Partition " + index, lock: p.State, cursor: p.State.Cursor, flags: []string{"--partition", index},
+			restart: f.change("progress", "--partition", index, "--clear-cursor"), ownsLastRun: true,
+		})
+	}
+	if rerun {
+		tick := s.Rerun.Tick
+		all = append(all, position{
+			subject: "The rerun of " + f.words.Tick(tick), lock: s, cursor: s.Rerun.Cursor, flags: []string{"--tick", exact(tick)},
+			restart: f.run(tick, "--tick", exact(tick), "--force", "--restart"), ownsLastRun: rerunRanLast,
+		})
+	}
+	return all
+}
+
+// isHandlerCursor reports whether a cursor is in the handler's own format, so that only its author can
+// choose another.
+func isHandlerCursor(cursor string) bool {
+	_, err := itemloop.Parse(cursor)
+	return cursor != "" && !itemloop.IsMark(cursor) && err != nil
+}
+
+// cursorNotes describes the job's cursor, and each cursor that marks the end of a loop.
+func cursorNotes(f *Facts) (notes []string) {
+	if s := f.State; s.Cursor != "" && s.CursorTick.After(s.Tick) && !itemloop.IsMark(s.Cursor) {
+		notes = append(notes, fmt.Sprintf("Tick %s is unfinished at cursor %s. Later ticks wait until it is finished.", f.words.Tick(s.CursorTick), show.Quote(s.Cursor)))
+	}
+	for _, p := range positions(f) {
+		state := p.subject + ": " + health.LoopState(p.cursor) + ". "
+		switch {
+		case itemloop.IsFinished(p.cursor):
+			notes = append(notes, state+"Do not clear the cursor, because the whole loop would run again.")
+		case itemloop.IsRefused(p.cursor):
+			notes = append(notes, state+"The handler has two loops, or a retry wrapper that called the finished loop again. "+
+				"First deploy a handler with one loop over all sources, and retry only the code after the loop. A second loop can move to a job with After.")
+		}
+	}
+	if text, _ := f.words.Rerun(f.State, f.Now); text != "" {
+		notes = append(notes, "The "+text+".")
+	}
+	return notes
+}
+
+// cursorSteps returns the edits that unblock a job which fails at the same position in every run.
+func cursorSteps(f *Facts) []Step {
+	return slices.Concat(moveCursor(f), acceptOrRestartLoops(f), skipFailedItems(f), restartLists(f))
+}
+
+func moveCursor(f *Facts) []Step {
+	s := f.State
+	if !s.CursorTick.After(s.Tick) || !isHandlerCursor(s.Cursor) {
+		return nil
+	}
+	failed := s.Prev != nil && (Reason(s.Prev.Outcome) == Failed || Reason(s.Prev.Outcome) == Released)
+	if !f.holderDied() && (s.Held() || !failed) {
+		return nil
+	}
+	return []Step{f.change("progress", "--set-cursor", "CURSOR").introduce("If every run fails at this cursor, set a new cursor (or use --clear-cursor or --skip instead):")}
+}
+
+// acceptOrRestartLoops returns the two remedies for a handler that started a second loop.
+func acceptOrRestartLoops(f *Facts) (steps []Step) {
+	for _, p := range positions(f) {
+		if itemloop.IsRefused(p.cursor) {
+			steps = append(steps,
+				p.restart.introduce("If the new loop covers all sources, restart it, which repeats the pages of the first loop:"),
+				p.edit(f, itemloop.Finished).introduce("If the new handler has only the first loop, accept that loop as finished:"))
+		}
+	}
+	return steps
+}
+
+// skipFailedItems names the item at which the job or each partition failed.
+func skipFailedItems(f *Facts) (steps []Step) {
+	for _, item := range health.FailedItems(f.State, f.Now) {
+		subject, lock := "every run", f.State
+		if item.Partition != nil {
+			subject, lock = fmt.Sprint(subject, " of partition ", item.Partition.Index), item.Partition.State
+		}
+		if !item.Rerun.IsZero() {
+			lock.Cursor = lock.Rerun.Cursor
+		}
+		// The run's error has this command too, but the lock item stores only the start of the error.
+		if at, _ := itemloop.Parse(lock.Cursor); at.Skips > 0 && !at.Paged && !lock.Held() { // --set-cursor rejects a held lock
+			flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", itemloop.Cursor{After: at.BeforeSkips}.String())
+			text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), at.Skips)
+			steps = append(steps, f.command("progress", flags...).introduce(text))
+		}
+		text := fmt.Sprintf("If %s fails at item %s, and the item is the cause, skip it:", subject, show.Quote(item.Key))
+		steps = append(steps, f.command("progress", item.SkipFlags()...).introduce(text))
+	}
+	return steps
+}
+
+// restartLists explains how to restart a list whose run failed at a page token but not at an item.
+func restartLists(f *Facts) (steps []Step) {
+	const text = "Only if the API rejects the stored page token, restart the list. That repeats the items of earlier pages, with the same idempotency keys:"
+	for _, p := range positions(f) {
+		at, _ := itemloop.Parse(p.cursor)
+		run := p.lock.Prev
+		failed := !p.lock.Held() && run != nil && Reason(run.Outcome) == Failed
+		if at.Token == "" || !p.ownsLastRun || !failed {
+			continue
+		}
+		if !itemloop.Blames(run.Err, at.Next) {
+			flags := append([]string{"--set-cursor", itemloop.Cursor{Paged: true}.String()}, p.flags...)
+			steps = append(steps, f.change("progress", flags...).introduce(text))
+		}
+	}
+	return steps
+}
+
+// resumeRerun returns the command that continues an unfinished forced rerun. It is zero if there is no
+// such rerun, or if the rerun is running.
+func resumeRerun(f *Facts) Command {
+	_, flags := f.words.Rerun(f.State, f.Now)
+	if flags == nil || !f.deployed() {
+		return Command{}
+	}
+	return f.run(f.State.Rerun.Tick, flags...)
+}

@@ -1,0 +1,180 @@
+package why
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Remember adds r, a run recorded in the lock item, to f.Runs. This fills in for history events
+// that are late or lost. It ignores r if r belongs to another tick, or if f.Runs is already up to
+// date for that run.
+func (f *Facts) Remember(r *control.Record) {
+	if r == nil || !r.Tick.Equal(f.Tick) {
+		return
+	}
+	h := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
+	var source events.Kind
+	for i, d := range f.Runs {
+		header := d.About()
+		if header.RequestID != r.RequestID || header.At.Before(r.Started) { // another run
+			continue
+		}
+		if !header.At.Before(h.At) {
+			return
+		}
+		if began, is := d.(events.RunStarted); is { // the record replaces the run's start event
+			source = began.TickSource
+			f.Runs = slices.Delete(f.Runs, i, i+1)
+			break
+		}
+	}
+	if r.Ended.IsZero() {
+		f.Runs = append(f.Runs, events.RunStarted{Header: h, Began: r.Started, LogStream: r.LogStream})
+	} else {
+		f.Runs = append(f.Runs, events.RunEnded{
+			Header: h, Began: r.Started, Outcome: r.Outcome, Error: r.Err, TickSource: source, LogStream: r.LogStream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
+		})
+	}
+	f.SortRuns()
+}
+
+// SortRuns puts the newest run first.
+func (f *Facts) SortRuns() {
+	slices.SortStableFunc(f.Runs, func(a, b events.Detail) int { return b.About().At.Compare(a.About().At) })
+}
+
+// BetterTick returns the tick that the job's last run left unfinished, if that tick explains the
+// job's state better than diagnosis a does. Otherwise it returns the zero time.
+func (f *Facts) BetterTick(a Diagnosis) time.Time {
+	s := f.State
+	if !f.Latest {
+		return time.Time{}
+	}
+	if s.Chain != nil && !s.Chain.Tick.Equal(f.Tick) {
+		return s.Chain.Tick
+	}
+	last := cmp.Or(s.Run, s.Prev)
+	if last == nil || !last.Tick.After(s.Tick) || last.Tick.Equal(f.Tick) {
+		return time.Time{}
+	}
+	if s.Held() && !f.holderDied() {
+		return time.Time{}
+	}
+	switch {
+	case last.Tick.After(f.Tick), a.Reason == JustDue, a.Reason == NotDue:
+		return last.Tick
+	case last.Started.Before(f.Tick): // f.Tick is the more recent problem
+		return time.Time{}
+	case a.Reason == NoTrace, a.Reason == Unknown, a.Reason == Disabled:
+		return last.Tick
+	}
+	return time.Time{}
+}
+
+// InStoredGap reports whether the tick is in the unprocessed interval (gap) stored in the lock
+// item.
+func (f *Facts) InStoredGap() bool {
+	g := f.State.Gap
+	if g == nil || g.From.IsZero() || f.Tick.After(f.State.Tick) {
+		return false
+	}
+	// The stored bounds are rounded outward to whole seconds.
+	return f.Tick.Truncate(time.Second).After(g.From) && !f.Tick.After(g.To)
+}
+
+// forRun returns a copy of f with Tick set to the tick of run r. If r is nil, Tick is zero.
+func (f *Facts) forRun(r *control.Record) *Facts {
+	other := *f
+	other.Tick = time.Time{}
+	if r != nil {
+		other.Tick = r.Tick
+	}
+	return &other
+}
+
+// name returns the job's name followed by the tick, for use as the subject of a message.
+func (f *Facts) name() string {
+	if f.Tick.IsZero() {
+		return f.Spec.Name
+	}
+	return f.Spec.Name + " tick " + f.words.Tick(f.Tick)
+}
+
+// deployed reports whether the job has a known Lambda function.
+func (f *Facts) deployed() bool { return f.Function != "" }
+
+// superseded reports whether a run of a later tick has completed.
+func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
+
+// holderDied reports whether the run that holds the lock has died, or seems to.
+func (f *Facts) holderDied() bool {
+	return f.State.Held() && (f.Dead || health.Holder(f.State, f.Now) == phase.Dead)
+}
+
+// awaitsTakeover reports whether a dead holder blocks a job that is not paused.
+func (f *Facts) awaitsTakeover() bool { return !f.State.Rests && f.holderDied() }
+
+// unrecorded reports whether nothing shows that the tick reached the function.
+func (f *Facts) unrecorded() bool {
+	return len(f.Runs) == 0 && f.Letter == nil && !f.State.Pending.Equal(f.Tick)
+}
+
+// predatesAdoption reports whether the tick may have run before the function became a job.
+func (f *Facts) predatesAdoption() bool {
+	if f.Found == nil || f.Replaced != nil || !f.Due {
+		return false
+	}
+	return f.unrecorded() && (f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy))
+}
+
+// neverLocked reports whether an outage of the installation's table can explain the tick.
+func (f *Facts) neverLocked() bool {
+	locked := slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().Token > 0 })
+	return f.Found != nil && f.Replaced == nil && !locked
+}
+
+// completion returns the newest run that completed the tick.
+func (f *Facts) completion() (_ events.RunEnded, found bool) {
+	for _, d := range f.Runs {
+		if r, is := d.(events.RunEnded); is && r.Outcome == string(singleton.Completed) {
+			return r, true
+		}
+	}
+	return events.RunEnded{}, false
+}
+
+// mostRelevantRun returns the tick's newest run, or nil if it has no runs. It returns a
+// duplicate or superseded delivery only if there is no other run.
+func (f *Facts) mostRelevantRun() (found events.Detail) {
+	for _, d := range f.Runs {
+		r, _ := d.(events.RunEnded)
+		if r.Outcome != string(singleton.Duplicate) && r.Outcome != string(singleton.Superseded) {
+			return d
+		}
+		if found == nil {
+			found = d
+		}
+	}
+	return found
+}
+
+// errorOf returns a run's error. It prefers the history's copy, unless the history has cut the end,
+// which may be the cause.
+func (f *Facts) errorOf(r *control.Record) string {
+	if !f.hasWholeError() || r != health.Worst(f.State, f.Now).State.Prev {
+		return r.Err
+	}
+	return f.WholeError
+}
+
+func (f *Facts) hasWholeError() bool {
+	return f.WholeError != "" && !strings.HasSuffix(f.WholeError, "…")
+}

@@ -1,0 +1,191 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// maxWarnings limits the warnings that a diagnosis quotes from the tick's runs.
+const maxWarnings = 3
+
+// allNotes returns the remarks to print below the advice.
+func allNotes(f *Facts, s story, steps []Step) []string {
+	return slices.Concat(
+		progressNote(f), tickNotes(s), listNotes(f, s, steps), runNotes(f, s), warnings(f), blockerNotes(f, s),
+		cursorNotes(f), healthNotes(f, s), adoptionNotes(f, s, steps), errorNote(f, s),
+	)
+}
+
+func progressNote(f *Facts) []string {
+	s := f.State
+	if s.Chain == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(s.Chain.Tick), show.Chain(s, f.Now))}
+}
+
+// tickNotes includes what happened to the tick, if the main text is about something else.
+func tickNotes(s story) []string {
+	if s.lead == s.tick || s.tick.reason == Continued {
+		return s.tick.notes
+	}
+	return append([]string{s.tick.text}, s.tick.notes...)
+}
+
+// runNotes says who ran the tick manually, and which later runs have failed.
+func runNotes(f *Facts, s story) (notes []string) {
+	if by := f.ManualRun; by != nil && s.lead.reason != Paused { // a paused tick had no run
+		note := fmt.Sprintf("%s ran it manually at %s", by.By, f.words.Time(by.At))
+		if by.Why != "" {
+			note += ": " + by.Why
+		}
+		notes = append(notes, note+".")
+	}
+	if f.FailedRequest != nil && !s.says(failedRequest) {
+		notes = append(notes, requestFailure(f, f.FailedRequest))
+	}
+	if last := lastFailure(f, s.tick.reason); last != "" && !s.says(lastRunFailed) {
+		notes = append(notes, last)
+	}
+	return notes
+}
+
+// warnings quotes the warnings of the tick's runs, including those of continued runs and partitions.
+// It omits the runs that a completed rerun has replaced.
+func warnings(f *Facts) (notes []string) {
+	completions := 0
+	for _, d := range f.Runs {
+		r, _ := d.(events.RunEnded)
+		if r.Outcome == string(singleton.Completed) {
+			completions++
+		}
+		if completions > 1 || len(notes) == maxWarnings {
+			break
+		}
+		if note := "A run warned: " + errtext.Plain(r.Warning) + "."; r.Warning != "" && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	return notes
+}
+
+// blockerNotes says what else blocks the job, and which records could not be read.
+func blockerNotes(f *Facts, s story) []string {
+	notes := slices.Concat(disabledNote(f, s.lead.reason), pauseNote(f, s.lead.reason), holderNote(f, s.lead.reason))
+	for _, problem := range f.State.Faults {
+		notes = append(notes, "The lock item is invalid: "+problem+".")
+	}
+	for _, message := range f.ReadErrors {
+		notes = append(notes, "Some records could not be read: "+message)
+	}
+	return notes
+}
+
+func disabledNote(f *Facts, reason Reason) []string {
+	switch {
+	case !f.Disabled, f.Lost != "":
+	case f.OutsideDates:
+		return []string{"The schedule is outside its start and end dates, so no tick is due."}
+	case f.Spec.After != "" && reason != Disabled:
+		return []string{"The job is disabled, so no further ticks will run."}
+	case f.Spec.After == "" && (reason != Disabled || f.Adopted()):
+		return []string{"The schedule " + show.Disabled(f.Health.Off) + ", so no further ticks will run."}
+	}
+	return nil
+}
+
+func pauseNote(f *Facts, reason Reason) []string {
+	switch s := f.State; {
+	case !s.Rests, reason == Paused:
+		return nil
+	case s.Paused == nil:
+		return []string{"The job cannot run because its pause record is invalid."}
+	default:
+		return []string{"The job is currently paused " + f.words.Pause(*s.Paused) + "."}
+	}
+}
+
+func holderNote(f *Facts, reason Reason) []string {
+	s := f.State
+	if !s.Held() || slices.Contains([]Reason{Running, DeadHolder, Queued}, reason) {
+		return nil
+	}
+	note := "The lock is currently held by " + f.words.Holder(s)
+	switch {
+	case f.Dead:
+		note += "; the holder has died, last heartbeat " + show.Ago(f.Now, s.Renewed)
+	case f.holderDied():
+		note += "; the holder seems dead, last heartbeat " + show.Ago(f.Now, s.Renewed)
+	case health.Holder(s, f.Now) == phase.Live:
+		note += "; the holder is alive, last heartbeat " + show.Ago(f.Now, s.Renewed)
+	}
+	return []string{note + "."}
+}
+
+// healthNotes says whether the job is failing or overdue, in the words of its alerts.
+func healthNotes(f *Facts, s story) (notes []string) {
+	h, reason := f.Health, s.lead.reason
+	if h.Failure != "" && f.State.Chain != nil && !s.says(jobFailing) { // other failures are described with their run
+		notes = append(notes, "The job is failing: "+h.Failure+".")
+	}
+	excused := reason == NoTrace && f.Due && f.Tick.Before(h.Since)
+	switch {
+	case h.Overdue.IsZero() && excused:
+		notes = append(notes, "This tick does not make the job overdue: it was due before a pause ended, or before the observer saw the current schedule.")
+	case h.Overdue.IsZero(), reason == Overdue, s.says(jobOverdue):
+	case h.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless:
+		notes = append(notes, "The job is overdue, and no later tick has completed.")
+	default:
+		notes = append(notes, "The job is overdue: tick "+f.words.Tick(h.Overdue)+" was not completed in time.")
+	}
+	return notes
+}
+
+// adoptionNotes warns about the guarantees that an existing function may not have.
+func adoptionNotes(f *Facts, s story, steps []Step) (notes []string) {
+	if f.MissingPolicy != "" && !s.lead.reason.Ran() && !s.says(missingPolicy) {
+		notes = append(notes, "The function's "+f.MissingPolicy+".")
+	}
+	for i, text := range f.NotContinued {
+		if i > 0 || !s.says(notContinued) {
+			notes = append(notes, sentence(text))
+		}
+	}
+	if f.Found != nil && f.Found.Unverified(f.State) != "" {
+		notes = append(notes, sentence(f.Found.Unverified(f.State)))
+	}
+	runsTick := slices.ContainsFunc(steps, func(s Step) bool { return s.Command.effect == runs && !s.Command.listed })
+	if !runsTick {
+		return notes
+	}
+	firstRun := f.Found != nil && f.Replaced == nil && f.State.Tick.IsZero()
+	if firstRun && f.CatchesUp() {
+		notes = append(notes, "If you renamed the function or its trigger, a first run repeats earlier work. Copy the old lock's progress with `progress --start-from` first.")
+	}
+	earlier := !f.Tick.IsZero() && s.lead.reason != NotDue && (!f.Latest || f.superseded())
+	if earlier && !f.CatchesUp() && !f.Tickless {
+		notes = append(notes, "Running an earlier tick "+health.NeedsEventTime+".")
+	}
+	return notes
+}
+
+// errorNote shows the history's copy of an error that the lock item has shortened.
+func errorNote(f *Facts, s story) []string {
+	last := health.Worst(f.State, f.Now).State.Prev
+	switch {
+	case f.WholeError == "", last == nil, !f.Latest && !last.Tick.Equal(f.Tick):
+		return nil
+	case !f.hasWholeError():
+		return []string{"The log has the last run's whole error, which begins: " + errtext.Plain(f.WholeError)}
+	case s.says(wholeError), lastFailure(f, s.tick.reason) != "" && last == f.State.Prev:
+		return nil
+	}
+	return []string{"The whole error of the last run: " + errtext.Plain(f.WholeError)}
+}

@@ -1,0 +1,163 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// allSteps returns the advice, followed by every other step. No command appears twice.
+func allSteps(f *Facts, s story, advice []Step) []Step {
+	work := slices.Concat(advice, otherRemedies(f, s, advice))
+	if resume := resumeRerun(f); resume.exists() && f.Lost == "" {
+		work = append(work, resume.introduce("Only an operator continues a forced rerun. To resume it:"))
+	}
+	steps := slices.Concat(
+		withPrerequisites(f, work), s.tick.also, cursorSteps(f), recoverFleet(f, s, advice[0]),
+		otherTicks(f), triggerSteps(f, s), purgeQueues(f), readLog(f, s),
+	)
+	var unique []Step
+	for _, step := range steps {
+		same := func(earlier Step) bool { return earlier.Command.line == step.Command.line }
+		if !step.Command.exists() || !slices.ContainsFunc(unique, same) {
+			unique = append(unique, step)
+		}
+	}
+	return unique
+}
+
+// withPrerequisites puts the steps that a run needs before the first step that runs the job.
+func withPrerequisites(f *Facts, steps []Step) []Step {
+	i := slices.IndexFunc(steps, func(s Step) bool { return s.Command.effect == runs })
+	if i < 0 {
+		return steps
+	}
+	var first []Step
+	if f.State.Rests {
+		end := endOfPause(f)
+		first = append(first, end.Command.introduce("No run starts while the job is paused. "+end.Text))
+	}
+	if i == 0 { // optional work is no reason to stop a run
+		first = append(first, freeLock(f)...)
+	}
+	if len(first) == 0 {
+		return steps
+	}
+	run := steps[i].Command.introduce("Then: " + steps[i].Text)
+	return slices.Concat(steps[:i], first, []Step{run}, steps[i+1:])
+}
+
+// freeLock returns the steps that an operator must take to free the lock before running the
+// job. It returns nil if the lock is free, or if a new run would wait, queue or take over by
+// itself.
+func freeLock(f *Facts) []Step {
+	switch policy := f.Spec.WithDefaults().Policy; {
+	case !f.State.Held(), f.holderDied() && canTakeOver(f):
+		return nil
+	case f.holderDied():
+		release := awaitTakeover(f)
+		return []Step{release.Command.introduce("The run that holds the lock " + hasDied(f) + ". " + release.Text)}
+	case policy == job.Wait, policy == job.Queue:
+		return nil
+	}
+	return []Step{
+		f.watch().introduce("Another run holds the lock. " + waitOrWatch),
+		f.command("stop").introduce("To stop that run:"),
+	}
+}
+
+// recoverFleet offers the command that recovers every job after an outage of the lock table. It does
+// nothing for a tick that is completed by then, so it cannot repeat the advice.
+func recoverFleet(f *Facts, s story, advice Step) []Step {
+	if !f.neverLocked() || advice.Command.effect != runs || f.superseded() {
+		return nil
+	}
+	due := Command{line: f.FormatCommand("run", "", "--due")}
+	unexplained := s.lead.reason == NoTrace || (s.lead.reason == Blocked && !f.State.Held())
+	switch {
+	case droppedByOutage(f):
+		return []Step{due.introduce("To run the newest due tick of every job that the outage affected:")}
+	case unexplained && f.Due:
+		return []Step{due.introduce("If an outage of the lock table dropped this tick, run the newest due tick of every job:")}
+	}
+	return nil
+}
+
+// triggerSteps explains where to look for a missing tick, and how to accept a trigger that is off.
+func triggerSteps(f *Facts, s story) (steps []Step) {
+	missing := s.lead.reason == NoTrace && closure(f) == nil
+	if f.ScheduleCommand != "" && (missing || f.Health.Off != "") {
+		steps = append(steps, Command{line: f.ScheduleCommand}.introduce("Check that the schedule is enabled:"))
+	}
+	if missing && f.Found != nil {
+		steps = append(steps, f.command("check").introduce("A function without the solotick policy or layer cannot record its runs. Check the function:"))
+	}
+	if f.Health.Level() == health.Disabled {
+		steps = append(steps, f.change("progress", "--close").introduce("If the change of the trigger is intended, close its incident:"))
+	}
+	return steps
+}
+
+// purgeQueues explains how to clear the alarms of dead-letter queues.
+func purgeQueues(f *Facts) (steps []Step) {
+	for _, q := range f.Queues {
+		count := strconv.Itoa(q.Ticks)
+		if q.More {
+			count = "more than " + count
+		}
+		text := fmt.Sprintf("Dead letters: %s, the newest for tick %s", count, f.words.Tick(q.Newest))
+		if q.Error != "" && f.Letter == nil {
+			text += ": " + errtext.Plain(q.Error)
+		}
+		advice := "After you find the cause, purge the queue to clear its alarm:"
+		if recoveredFrom(f, q) {
+			advice = "The job has recovered: it has since completed tick " + f.words.Tick(f.State.Tick) + ". The queue's alarm clears only after you purge the old messages:"
+		}
+		steps = append(steps, Command{line: q.PurgeCommand}.introduce(text+". "+advice))
+	}
+	return steps
+}
+
+// recoveredFrom reports whether a run has completed the newest tick in the queue, or a later tick.
+func recoveredFrom(f *Facts, q Queue) bool {
+	s := f.State
+	if q.More || q.Newest.IsZero() || f.Health.Failure != "" {
+		return false
+	}
+	skipped := s.Gap != nil && !s.Gap.To.Before(q.Newest)
+	return !q.Newest.After(s.Tick) && !skipped
+}
+
+// readLog returns the command that shows the log of the run that the diagnosis is about.
+func readLog(f *Facts, s story) []Step {
+	stream, began := runLog(f, s.lead.reason)
+	if f.LogCommand == nil || stream == "" || began.IsZero() {
+		return nil
+	}
+	return []Step{Command{line: f.LogCommand(stream, began)}.introduce("To read the run's log:")}
+}
+
+// runLog returns the log stream and start time of the job's failed run, or else of the tick's run.
+func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
+	lock := health.Worst(f.State, f.Now).State
+	current := f.Latest || (f.State.Chain != nil && f.Tick.After(f.State.Tick))
+	failedLater := !lock.Held() && lastFailure(f, reason) != ""
+	failed := health.Failed(lock, f.Now) || f.holderDied() || failedLater
+	if current && failed {
+		last := health.LastRun(lock)
+		return last.LogStream, last.Started
+	}
+	switch r := f.mostRelevantRun().(type) {
+	case events.RunStarted:
+		return r.LogStream, r.Began
+	case events.RunEnded:
+		return r.LogStream, r.Began
+	}
+	return "", time.Time{}
+}

@@ -1,0 +1,193 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/health"
+)
+
+// unfinishedWork returns the job's list, and the part of it that the operator asked about. A question
+// about the job's current state includes earlier ticks, because an alert may be about one of them.
+func unfinishedWork(f *Facts) (all, shown health.List) {
+	if f.Health.Lock.Job == "" {
+		all = lockReport(f).WithRuns(f.History).Unfinished().Passed()
+	} else {
+		all = f.Health.WithRuns(f.History).Unfinished()
+	}
+	if f.Latest {
+		return all, all
+	}
+	if !f.Due && !f.Before.IsZero() { // a range includes the times between its ticks
+		return all, health.List{}
+	}
+	return all, all.Of(f.Tick)
+}
+
+// lockReport returns what the lock item alone shows.
+func lockReport(f *Facts) health.Report {
+	return health.Assess(f.Job, f.State, history.Watched{}, time.Time{}, f.Now)
+}
+
+// leftWork diagnoses a tick that completed as a gap, because its handler did not call its loop. A
+// closure does not change what happened to the tick.
+func leftWork(f *Facts) *finding {
+	for _, e := range lockReport(f).Unfinished().All() {
+		if e.Kind == health.KindWorkLeft && e.Includes(f.Tick) {
+			return &finding{reason: Gap, text: fmt.Sprintf("%s: %s.", f.Spec.Name, e.Text()), says: workLeft}
+		}
+	}
+	return nil
+}
+
+// hasRemedy reports whether the diagnosis prints an entry's command. The rules explain the job's
+// current problem in more detail than its entry does, and a lost job cannot be run.
+func hasRemedy(f *Facts, e health.Entry) bool {
+	return e.Kind != health.KindUnfinished && f.Lost == "" && len(e.Steps(f.Spec.Name)) > 0
+}
+
+// remedySteps returns an entry's commands. The first step also describes the entry.
+func remedySteps(f *Facts, s story, e health.Entry) []Step {
+	steps := entrySteps(f, e)
+	if r := f.State.Rerun; r != nil && !r.Done && rerunsOnly(e, r.Tick) {
+		// The entry's command could discard the progress of that rerun.
+		steps = []Step{f.watch().introduce("Its rerun is in progress. " + waitOrWatch)}
+		if resume := resumeRerun(f); resume.exists() {
+			steps = []Step{resume.introduce("Its rerun is unfinished. After you fix the cause, resume it:")}
+		}
+		steps[0].Command.listed = true
+	}
+	switch own := e.Includes(f.Tick); {
+	case own && s.says(workLeft) && e.Kind == health.KindWorkLeft:
+	case own && s.says(skippedOnPurpose):
+		steps[0].Text = sentence(e.Text()) + " Leave it so, unless you need that work after all. " + steps[0].Text
+	default:
+		steps[0].Text = sentence(e.Text()) + " " + steps[0].Text
+	}
+	return steps
+}
+
+func rerunsOnly(e health.Entry, tick time.Time) bool {
+	single := e.Remedy.Action == health.ForceTick || e.Remedy.Action == health.RetrySkipped
+	return single && e.Includes(tick) && e.Remedy.Last.Sub(tick).Abs() < time.Minute
+}
+
+func entrySteps(f *Facts, e health.Entry) (steps []Step) {
+	for i, step := range e.Steps(f.Spec.Name) {
+		command := Command{line: f.FormatCommand(step.Args...), tick: e.Last, listed: true}
+		if i == 0 && e.Remedy.Action != health.NoAction {
+			command.effect = runs
+		}
+		if command.effect == runs && !f.deployed() {
+			command.line += " # with --stack instead of --table"
+		}
+		steps = append(steps, command.introduce(step.Text))
+	}
+	return steps
+}
+
+// closingSteps returns the alternative to an entry's run.
+func closingSteps(f *Facts, e health.Entry) []Step {
+	return slices.DeleteFunc(entrySteps(f, e), func(s Step) bool { return s.Command.effect == runs })
+}
+
+// otherRemedies returns the steps of the entries that the advice does not deal with.
+func otherRemedies(f *Facts, s story, advice []Step) (steps []Step) {
+	for _, e := range f.shown.Entries {
+		if hasRemedy(f, e) && !dealsWith(f, advice[0].Command, e) && f.Replaced == nil {
+			steps = append(steps, remedySteps(f, s, e)...)
+		}
+	}
+	return steps
+}
+
+// dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it.
+// The list itself ensures that its remedies do not overlap.
+func dealsWith(f *Facts, c Command, e health.Entry) bool {
+	switch {
+	case c.listed:
+		return false
+	case c.effect == awaits:
+		return e.Open && e.Includes(f.Tick)
+	}
+	return c.effect == runs && e.Includes(c.tick)
+}
+
+// otherTicks points to the rest of the list, if the operator asked about one tick.
+func otherTicks(f *Facts) []Step {
+	other := func(e health.Entry) bool { return e.Count > 1 || !e.Includes(f.Tick) }
+	if f.Latest || f.Health.Lock.Job == "" || !slices.ContainsFunc(f.all.Entries, other) {
+		return nil
+	}
+	return []Step{f.command("why").introduce("Other ticks have unfinished work. To list it:")}
+}
+
+// listNotes describes the entries that have no step, names the skipped items, and says what the list omits.
+func listNotes(f *Facts, s story, steps []Step) (notes []string) {
+	for _, e := range f.shown.Entries {
+		if !described(f, s, steps[0].Command, e) {
+			notes = append(notes, sentence(e.Text()))
+		}
+		for _, item := range e.Items {
+			if item.Tick.Equal(e.Last) { // the entry's other ticks skipped the same keys
+				notes = append(notes, "Skipped item "+f.words.SkippedItem(item)+".")
+			}
+		}
+	}
+	if err := f.Health.MissedUnread; err != nil {
+		notes = append(notes, "Missed ticks are unknown: "+err.Error())
+	} else if f.shown.Incomplete {
+		notes = append(notes, "The job has more unfinished work than this list shows. Run this command again after you have done the steps.")
+	}
+	return notes
+}
+
+// described reports whether the main text or a step describes an entry.
+func described(f *Facts, s story, advice Command, e health.Entry) bool {
+	switch own := e.Includes(f.Tick); {
+	case e.Kind == health.KindUnfinished: // see healthNotes and runNotes
+		return true
+	case own && e.Open && e.Kind == health.KindMissed && e.Count == 1:
+		return true
+	case own && e.Kind == health.KindWorkLeft && s.says(workLeft):
+		return true
+	}
+	return hasRemedy(f, e) && !dealsWith(f, advice, e) && f.Replaced == nil
+}
+
+// skippedItems returns [Diagnosis.Skipped].
+func skippedItems(f *Facts) (items []events.SkippedItem) {
+	for _, e := range f.shown.All() {
+		items = append(items, e.Items...)
+	}
+	slices.SortStableFunc(items, func(a, b events.SkippedItem) int { return a.Tick.Compare(b.Tick) })
+	return items
+}
+
+// notices returns [Diagnosis.Notices].
+func notices(f *Facts) (all []health.Notice) {
+	for _, kind := range []health.Kind{health.KindIgnoredError, health.KindWorkLeft} {
+		for _, e := range f.shown.All() {
+			if e.Kind == kind {
+				all = append(all, e.Notice())
+			}
+		}
+	}
+	return all
+}
+
+// missedTicks returns [Diagnosis.Missed].
+func missedTicks(f *Facts) []health.MissedTicks {
+	if f.Latest {
+		return f.Health.Missed
+	}
+	for _, m := range f.Health.Missed {
+		if f.Due && m.Includes(f.Tick) {
+			return []health.MissedTicks{m.Only(f.Tick)}
+		}
+	}
+	return nil
+}
