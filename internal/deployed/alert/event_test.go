@@ -9,7 +9,6 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 )
 
@@ -68,7 +67,7 @@ func TestBacklogKeepsNewestProblemAndNotices(t *testing.T) {
 		apply(Record{Job: r.Job, State: []State{Failing, Healthy}[i%2], Reason: fmt.Sprint(i)})
 	}
 	for i := range 20 {
-		apply(Record{Job: r.Job, State: Failing, notices: &noticeNews{only: true, list: []health.Notice{{Kind: health.WorkLeft, Text: fmt.Sprint(i)}}}})
+		apply(Record{Job: r.Job, State: Failing, notices: &noticeNews{only: true, list: []notice{{subject: withWorkLeft, text: fmt.Sprint(i)}}}})
 	}
 	due := in.Due(now)
 	if len(due) != maxUnsent || due[0].Action != Trigger || due[0].Cause != "30" || due[1].Action != Notice || due[maxUnsent-1].Cause != "19" {

@@ -19,6 +19,7 @@ const withSkips State = "with skipped items"
 // itemNews is what one alert says about a job's items.
 type itemNews struct {
 	skips  health.Skips
+	retry  []health.Step // the remedy for the newest tick of skips
 	only   bool          // the job's state has not changed
 	failed []health.Item // set if the job has become failing or overdue
 }
@@ -29,18 +30,36 @@ func (r Record) withItems(o Observation, before State, now time.Time) Record {
 	news := itemNews{only: r.State == before && !r.again}
 	if !o.Paused && !o.Incomplete {
 		news.skips = health.NewSkips(o.Lock, r.Skipped, time.UnixMilli(r.SkippedThrough))
-		if r.Skipped = news.skips.Total; news.skips.New > 0 {
+		r.Skipped = news.skips.Total
+		if news.skips.New > 0 {
 			r.SkippedThrough = max(o.Lock.Tick.UnixMilli(), 0)
 		}
 		r, news.skips = r.withoutKnownSkips(news.skips, o, now)
+		news.retry = r.retrySteps(o, ticksOf(news.skips.Items))
 	}
 	if !news.only && (r.State == Failing || r.State == Overdue) {
 		news.failed = health.FailedItems(o.Lock, now)
 	}
-	if r.items = nil; news.skips.New > 0 || len(news.failed) > 0 {
+	r.items = nil
+	if news.skips.New > 0 || len(news.failed) > 0 {
 		r.items = &news
 	}
 	return r
+}
+
+// retrySteps returns the list's remedy for the skipped items of the first of the ticks.
+func (r Record) retrySteps(o Observation, ticks []time.Time) []health.Step {
+	for _, e := range o.entries(health.KindSkippedItems) {
+		if len(ticks) == 0 || !e.Includes(ticks[0]) {
+			continue
+		}
+		// A check does not always read how many more items a tick has skipped, and that changes the remedy.
+		if len(e.Items) >= events.MaxSkipped && e.Count == 1 && e.Unrecorded == 0 {
+			return []health.Step{{Text: "The tick may have skipped more items than are recorded. To get the command that handles them all:", Args: []string{"why", r.Name()}}}
+		}
+		return e.Steps(r.Name())
+	}
+	return nil
 }
 
 // A key that is skipped again is reported once in repeatSkipsEvery, if it is among the last
@@ -125,13 +144,6 @@ func (t Topic) describeItems(r Record, escape func(string) string) string {
 		return ""
 	}
 	var b strings.Builder
-	// command adds a line with a command for the job, unless the message would alter the command.
-	command := func(text, name string, flags []string) {
-		line := t.commandLine(append([]string{name, r.Name()}, flags...)...)
-		if len(line) <= maxLine && strings.Contains(escape(line), line) {
-			fmt.Fprintf(&b, "%s: %s\n", text, escape(line))
-		}
-	}
 	if skips := r.items.skips; len(skips.Items) > 0 {
 		omitted, shown := skips.New, map[string]bool{}
 		for _, item := range skips.Items {
@@ -144,16 +156,15 @@ func (t Topic) describeItems(r Record, escape func(string) string) string {
 			fmt.Fprintf(&b, "\nand %d more", omitted)
 		}
 		b.WriteString("\n")
-		if ticks := ticksOf(skips.Items); len(ticks) == 1 {
-			command("After you fix the cause, retry only these items", "run", health.RetryFlags(ticks[0]))
-		} else if len(ticks) > 1 {
-			command("After you fix the cause, retry the skipped items of each tick, such as the newest", "run", health.RetryFlags(ticks[0]))
+		for _, step := range r.items.retry {
+			b.WriteString(t.describeStep(step, escape))
 		}
 	}
 	if len(r.items.failed) > 0 {
 		item := r.items.failed[0]
 		fmt.Fprintf(&b, "\n%s\n", escape(cut.Middle(fmt.Sprintf("The last run failed at item %q.", item.Key), maxLine/4)))
-		command("If that item is the cause, skip it", "progress", item.SkipFlags())
+		skip := health.Step{Text: "If that item is the cause, skip it:", Args: append([]string{"progress", r.Name()}, item.SkipFlags()...)}
+		b.WriteString(t.describeStep(skip, escape))
 	}
 	return b.String()
 }

@@ -16,10 +16,14 @@ const (
 	eventLag = 30 * time.Second
 )
 
-// passed returns the missed ticks before the last completed tick. A later one is still part of the
-// job's current problem or pause.
-func (o Observation) passed() []health.MissedTicks {
-	return slices.DeleteFunc(slices.Clone(o.Missed), func(m health.MissedTicks) bool { return m.Last.After(o.Done) })
+// passed returns the missed ticks before the last completed tick, oldest first. A later one is still
+// part of the job's current problem or pause.
+func (o Observation) passed() (ranges []health.MissedTicks) {
+	for _, e := range o.entries(health.KindMissed) {
+		ranges = append(ranges, e.Missed)
+	}
+	slices.SortFunc(ranges, func(a, b health.MissedTicks) int { return a.First.Compare(b.First) })
+	return ranges
 }
 
 // awaitsMissed reports whether a recovery would fail to name ticks that are about to be missed.
@@ -30,20 +34,36 @@ func (r Record) awaitsMissed(o Observation, now time.Time) bool {
 	}
 	known := slices.ContainsFunc(o.passed(), func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick })
 	overtaken := r.CauseTick > r.LastTick && o.Done.UnixMilli() > r.CauseTick
-	return o.MissedPending || (o.TracksMissed() && overtaken && !known && o.Lock.Prev != nil && now.Sub(o.Lock.Prev.Ended) < eventLag)
+	justCompleted := o.Lock.Prev != nil && now.Sub(o.Lock.Prev.Ended) < eventLag
+	awaitsEvent := overtaken && !known && justCompleted
+	return o.MissedPending || (o.TracksMissed() && awaitsEvent)
 }
 
 // withMissed adds the job's missed ticks to its recovery. If the job had no open alert, it reports
 // new ones that are not expected. The before argument is the job's last reported state.
 func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	ranges := o.passed()
-	isNew := func(m health.MissedTicks) bool { return !m.Expected && m.Last.UnixMilli() > r.Missed }
-	due := slices.ContainsFunc(ranges, isNew) && now.Sub(time.UnixMilli(r.MissedReported)) >= missedEvery && !o.PolicyUnknown()
-	n, found := health.MissedNotice(ranges)
-	if !found || r.State != Healthy || o.Paused || (before == Healthy && (!due || r.notices != nil)) {
+	if len(ranges) == 0 || r.State != Healthy || o.Paused {
 		return r
 	}
-	r.Missed, r.MissedReported = max(r.Missed, ranges[len(ranges)-1].Last.UnixMilli()), now.UnixMilli()
-	r.notices = &noticeNews{list: []health.Notice{n}, only: before == Healthy}
+	recovers := before != Healthy
+	if !recovers && (r.notices != nil || !r.missedIsDue(o, ranges, now)) {
+		return r
+	}
+	r.Missed = max(r.Missed, ranges[len(ranges)-1].Last.UnixMilli())
+	r.MissedReported = now.UnixMilli()
+	r.notices = &noticeNews{only: !recovers}
+	for i, e := range o.entries(health.KindMissed) {
+		if i == 0 || e.Level.Unhealthy() {
+			r.notices.list = append(r.notices.list, r.noticeOf(withMissedTicks, e))
+		}
+	}
+	r.notices.list[0].text = health.MissedText(ranges)
 	return r
+}
+
+// missedIsDue reports whether an alert may report only missed ticks now.
+func (r Record) missedIsDue(o Observation, ranges []health.MissedTicks, now time.Time) bool {
+	isNew := func(m health.MissedTicks) bool { return !m.Expected && m.Last.UnixMilli() > r.Missed }
+	return slices.ContainsFunc(ranges, isNew) && now.Sub(time.UnixMilli(r.MissedReported)) >= missedEvery && !o.PolicyUnknown()
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/shell"
 )
 
-// These states group the alerts about a [health.Notice]. They are never stored, so that earlier
+// These states group the alerts about a job's unfinished work. They are never stored, so that earlier
 // observers can read every record.
 const (
 	withWorkLeft     State = "with work left"
@@ -24,70 +24,153 @@ const (
 // ignoredEvery limits the alerts about ignored errors, because some handlers end every loop with one.
 const ignoredEvery = 24 * time.Hour
 
+// A notice presents an entry of the job's unfinished work. The list decides what is unfinished and how
+// to do it, and this package decides only when to say so.
+type notice struct {
+	subject State
+	text    string
+	steps   []health.Step
+}
+
+func (r Record) noticeOf(subject State, e health.Entry) notice {
+	return notice{subject: subject, text: e.Text(), steps: e.Steps(r.Name())}
+}
+
 // noticeNews is what one alert says about a job's completed ticks.
 type noticeNews struct {
-	list []health.Notice // most serious first
-	only bool            // the job's state has not changed
+	list []notice // most serious first
+	only bool     // the job's state has not changed
+}
+
+// entries returns the job's unfinished work of one kind, except for its current problem.
+func (o Observation) entries(kind health.Kind) []health.Entry {
+	return slices.DeleteFunc(o.Unfinished().Passed().All(), func(e health.Entry) bool { return e.Kind != kind })
 }
 
 // withNotices adds the notices that are not yet reported. The before argument is the job's last
 // reported record. A job with a new notice has not recovered.
 func (r Record) withNotices(o Observation, before Record, now time.Time) Record {
-	if r.notices = nil; o.Paused {
+	r.notices = nil
+	if o.Paused {
 		return r
 	}
-	var list, ignored []health.Notice
-	for _, n := range health.Notices(o.Lock) {
-		switch at := n.At.UnixMilli(); {
-		case n.Kind == health.WorkLeft && at > before.Undone:
-			list, r.Undone = append(list, n), max(r.Undone, at)
-		case n.Kind == health.IgnoredError && at > r.Ignored && now.Sub(time.UnixMilli(r.Ignored)) >= ignoredEvery:
-			ignored, r.Ignored = append(ignored, n), max(at, now.UnixMilli())
-		}
-	}
-	slices.Reverse(list)
-	if gap := o.Lock.Gap; gap != nil && r.Job.After != "" && gap.To.UnixMilli() > r.Gap {
-		r.Gap = gap.To.UnixMilli() // even for an operator's gap, whose cause a later tick obscures
-		if n, found := o.Dropped(); found {
-			list = append(list, n)
-		}
-	}
-	if o.Full && !o.Incomplete && r.Job.After == "" && r.AwaitsGap(o, now) {
-		if r.Gap = o.Lock.Gap.To.UnixMilli(); o.Gap != nil {
-			list, r.GapReported = append(list, *o.Gap), now.UnixMilli()
-		}
-	}
-	if list = append(list, ignored...); len(list) == 0 {
+	r, left := r.newWorkLeft(o)
+	r, gaps := r.newGap(o, now)
+	r, ignored := r.newIgnoredError(o, now)
+	list := slices.Concat(left, gaps, ignored)
+	if len(list) == 0 {
 		return r
 	}
 	if r.State == Healthy {
-		r.State, r.Reason, r.Recovered = before.State, before.Reason, before.Recovered
+		r.State = before.State
+		r.Reason = before.Reason
+		r.Recovered = before.Recovered
 	}
 	r.notices = &noticeNews{list: list, only: r.State == before.State && !r.again}
 	return r
+}
+
+// newWorkLeft returns the work left that no alert has named, and a record that remembers it.
+func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
+	reported := r.Undone
+	for _, e := range o.entries(health.KindWorkLeft) {
+		if at := e.At.UnixMilli(); at > reported && e.Level.Unhealthy() {
+			list = append(list, r.noticeOf(withWorkLeft, e))
+			r.Undone = max(r.Undone, at)
+		}
+	}
+	return r, list
+}
+
+// newIgnoredError is like newWorkLeft, but reports at most one error in ignoredEvery.
+func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice) {
+	for _, e := range o.entries(health.KindIgnoredError) {
+		if at := e.At.UnixMilli(); at > r.Ignored && now.Sub(time.UnixMilli(r.Ignored)) >= ignoredEvery {
+			r.Ignored = max(at, now.UnixMilli())
+			n := r.noticeOf(withIgnoredError, e)
+			n.steps = append(n.steps, health.Step{
+				Text: "This alert is sent at most daily, and other ticks may have lost work too. The history shows their warnings:",
+				Args: []string{"history", r.Name()},
+			})
+			return r, []notice{n}
+		}
+	}
+	return r, nil
+}
+
+// newGap is like newWorkLeft, for the lock item's gap. It omits a gap that an operator caused.
+func (r Record) newGap(o Observation, now time.Time) (Record, []notice) {
+	gap := o.Lock.Gap
+	if r.Job.After != "" {
+		if gap == nil || gap.To.UnixMilli() <= r.Gap {
+			return r, nil
+		}
+		r.Gap = gap.To.UnixMilli() // even for an operator's gap, whose cause a later tick obscures
+		if cause, found := o.Dropped(); found {
+			return r, r.gapNotice(o, cause)
+		}
+		return r, nil
+	}
+	if !o.Full || o.Incomplete || !r.AwaitsGap(o, now) {
+		return r, nil
+	}
+	r.Gap = gap.To.UnixMilli()
+	if o.Gap == nil {
+		return r, nil
+	}
+	r.GapReported = now.UnixMilli()
+	return r, r.gapNotice(o, *o.Gap)
+}
+
+// gapNotice presents the entry of a gap together with its cause. It returns nil if the gap is closed.
+func (r Record) gapNotice(o Observation, cause health.Notice) []notice {
+	for _, e := range o.entries(health.KindGap) {
+		if !e.Last.Equal(cause.Tick) {
+			continue
+		}
+		n := r.noticeOf(withDroppedData, e)
+		n.text = cause.Text
+		if len(n.steps) > 0 {
+			n.steps[0].Text = cause.Advice
+		}
+		return []notice{n}
+	}
+	return nil
 }
 
 // AwaitsGap reports whether the job has a gap that the next alert may report. A gap without a due
 // time waits for a day after the last one, because a short CatchUp causes such a gap at every tick.
 func (r Record) AwaitsGap(o Observation, now time.Time) bool {
 	g := o.Lock.Gap
-	return g != nil && !g.From.IsZero() && g.To.UnixMilli() > r.Gap && (o.GapHasDueTime() || now.Sub(time.UnixMilli(r.GapReported)) >= missedEvery)
+	if g == nil || g.From.IsZero() || g.To.UnixMilli() <= r.Gap {
+		return false
+	}
+	return o.GapHasDueTime() || now.Sub(time.UnixMilli(r.GapReported)) >= missedEvery
 }
 
-// RecentNotices returns the notices that raise a job's own alarm, which keeps no record of earlier
-// alerts. A full check returns each notice about twice, and an ignored error only at midnight UTC.
-func (o Observation) RecentNotices(now time.Time) []health.Notice {
-	all := health.Notices(o.Lock)
-	if n, found := o.Dropped(); found {
-		all = append(all, n)
-	}
+// RecentNotices describes the unfinished work that raises a job's own alarm, which keeps no record of
+// earlier alerts. A full check returns each entry about twice, and an ignored error only at midnight UTC.
+func (o Observation) RecentNotices(now time.Time) (texts []string) {
 	const twoChecks = 2 * overdue.Every
-	return slices.DeleteFunc(all, func(n health.Notice) bool {
-		if midnight := now.Truncate(ignoredEvery); n.Kind == health.IgnoredError {
-			return now.Sub(midnight) >= twoChecks || midnight.Sub(n.At) >= ignoredEvery
+	midnight := now.Truncate(ignoredEvery)
+	dropped, isDropped := o.Dropped()
+	for _, e := range o.Unfinished().Passed().All() {
+		text, recent := e.Text(), e.Level.Unhealthy() && now.Sub(e.At) < twoChecks
+		switch e.Kind {
+		case health.KindSkippedItems: // the event of the run raises the alarm
+			recent = false
+		case health.KindIgnoredError:
+			recent = now.Sub(midnight) < twoChecks && midnight.Sub(e.At) < ignoredEvery
+		case health.KindGap:
+			text = dropped.Text
+			recent = isDropped && dropped.Tick.Equal(e.Last) && now.Sub(dropped.At) < twoChecks
+		default:
 		}
-		return now.Sub(n.At) >= twoChecks
-	})
+		if recent {
+			texts = append(texts, text)
+		}
+	}
+	return texts
 }
 
 // Change returns the subject of the record's alert, and the reason.
@@ -96,34 +179,31 @@ func (r Record) Change() (_ State, reason string) {
 	if r.notices == nil {
 		return state, reason
 	}
-	switch first := r.notices.list[0]; {
-	case !r.notices.only:
-		return state, reason + "; " + first.Text
-	case first.Kind == health.WorkLeft:
-		return withWorkLeft, first.Text
-	case first.Kind == health.NotRun:
-		return withMissedTicks, first.Text
-	case first.Kind == health.DroppedData:
-		return withDroppedData, first.Text
-	default:
-		return withIgnoredError, first.Text
+	first := r.notices.list[0]
+	if !r.notices.only {
+		return state, reason + "; " + first.text
 	}
+	return first.subject, first.text
 }
 
-// describeNotices returns a paragraph with the advice and the command for each notice.
+// describeNotices returns a paragraph with the advice and the commands for each notice.
 func (t Topic) describeNotices(r Record, escape func(string) string) string {
 	if r.notices == nil {
 		return ""
 	}
 	var b strings.Builder
 	for i, n := range r.notices.list[:min(len(r.notices.list), maxNotices)] {
-		if b.WriteString("\n"); i > 0 || (!r.notices.only && n.Kind != health.NotRun) { // otherwise the first line has the whole text
-			fmt.Fprintln(&b, escape(cut.Middle(shell.Printable("Also, "+n.Text+"."), maxLine/3)))
+		b.WriteString("\n")
+		inFirstLine := i == 0 && (r.notices.only || n.subject == withMissedTicks)
+		if !inFirstLine {
+			fmt.Fprintln(&b, escape(cut.Middle(shell.Printable("Also, "+n.text+"."), maxLine/3)))
 		}
-		b.WriteString(t.describeStep(health.Step{Text: n.Advice, Args: append([]string{"run", r.Name()}, n.Flags...)}, escape))
+		for _, step := range n.steps {
+			b.WriteString(t.describeStep(step, escape))
+		}
 	}
 	if n := len(r.notices.list) - maxNotices; n > 0 {
-		fmt.Fprintf(&b, "\nand %d more\n", n)
+		fmt.Fprintf(&b, "\nand %d more, which why lists\n", n)
 	}
 	return b.String()
 }
@@ -146,7 +226,7 @@ type move struct {
 // WithMove adds the result of [health.MoveProgress] to the alert of a job that has disappeared.
 func (r Record) WithMove(text string, steps []health.Step) Record {
 	if text != "" {
-		r.move = &move{text, steps}
+		r.move = &move{text: text, steps: steps}
 	}
 	return r
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 )
 
@@ -21,9 +20,9 @@ func everyAlert(t *testing.T) []Record {
 	for _, state := range declaredStates(t) {
 		all = append(all, Record{Job: job, State: state})
 	}
-	for _, kind := range []health.NoticeKind{health.WorkLeft, health.IgnoredError, health.DroppedData, health.NotRun} {
+	for _, subject := range []State{withWorkLeft, withIgnoredError, withDroppedData, withMissedTicks} {
 		// A notice names its own section, even if the job is failing.
-		all = append(all, Record{Job: job, State: Failing, notices: &noticeNews{only: true, list: []health.Notice{{Kind: kind, Flags: []string{"--force"}}}}})
+		all = append(all, Record{Job: job, State: Failing, notices: &noticeNews{only: true, list: []notice{{subject: subject}}}})
 	}
 	return all
 }

@@ -137,8 +137,8 @@ func (alarms) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, e
 		case state == alert.Failing && p.job.Spec.FinishWithin > 0:
 			o.Logger.LogAttrs(ctx, slog.LevelError, "job failing", name, slog.String("reason", reason))
 		}
-		for _, n := range p.RecentNotices(p.at) {
-			o.Logger.LogAttrs(ctx, slog.LevelError, "job overdue", name, slog.String("reason", n.Text))
+		for _, text := range p.RecentNotices(p.at) {
+			o.Logger.LogAttrs(ctx, slog.LevelError, "job overdue", name, slog.String("reason", text))
 		}
 	}
 	return nil, nil

@@ -63,7 +63,7 @@ func remedySteps(f *Facts, s story, e health.Entry) []Step {
 	switch own := e.Includes(f.Tick); {
 	case own && s.says(workLeft) && e.Kind == health.KindWorkLeft:
 	case own && s.says(skippedOnPurpose):
-		steps[0].Text = sentence(e.Text()) + " Leave it so, unless you need that work after all. " + steps[0].Text
+		steps[0].Text = sentence(e.Text()) + " The skip was on purpose, so run it only if you need that work after all. " + steps[0].Text
 	default:
 		steps[0].Text = sentence(e.Text()) + " " + steps[0].Text
 	}

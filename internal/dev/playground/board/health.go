@@ -2,10 +2,11 @@ package board
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
@@ -58,6 +59,7 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 		r.Overdue, r.Cause, r.Failure = time.Time{}, "", "" // a debugger pause looks like a crash
 	}
 	j.Problem, j.shown = cmp.Or(r.Cause, r.Failure), r
+	j.unfinished = r.Unfinished().Entries
 }
 
 // report returns the state that assess last stored for a job. The mutex must be held.
@@ -94,41 +96,51 @@ func (j *Job) health() Health {
 	return h
 }
 
-// lacks says what work a job has not done, although it is not failing.
+// lacks describes the unfinished work that makes a job unhealthy, although it is not failing.
 func lacks(r health.Report) string {
-	if n, found := health.MissedNotice(r.Missed); found && r.Level() == health.Missed {
-		return n.Text + ". A rerun " + health.NeedsEventTime + "."
+	const maxShown = 3
+	var texts []string
+	for _, e := range r.Unfinished().Entries {
+		if e.Level.Unhealthy() {
+			texts = append(texts, describe(e))
+		}
 	}
-	if notices := health.Notices(r.Lock); len(notices) > 0 {
-		return notices[len(notices)-1].Text
+	if more := len(texts) - maxShown; more > 0 {
+		texts = append(texts[:maxShown], fmt.Sprintf("and %d more", more))
 	}
-	if items := health.Skipped(r.Lock); len(items) > 0 {
-		return show.Skipped(items)
+	return strings.Join(texts, "; ")
+}
+
+func describe(e health.Entry) string {
+	switch {
+	case len(e.Items) > 0 && e.Count == 1 && e.Unrecorded == 0:
+		return show.Skipped(e.Items)
+	case e.Remedy.Requires(health.EventTime):
+		return e.Text() + ". A rerun " + health.NeedsEventTime + "."
 	}
-	return ""
+	return e.Text()
 }
 
 // isIncomplete reports whether a completed tick lacks some of its work.
 func (j *Job) isIncomplete(t Tick) bool {
-	s := j.report.Lock
-	return !t.Simulated && t.Badge.Kind == "done" &&
-		(slices.ContainsFunc(health.Skipped(s), func(item events.SkippedItem) bool { return ms(item.Tick) == t.Time }) ||
-			slices.ContainsFunc(health.Notices(s), func(n health.Notice) bool { return ms(n.Tick) == t.Time }))
+	lacksWork := func(e health.Entry) bool { return e.Level.Unhealthy() && e.Includes(time.UnixMilli(t.Time)) }
+	return !t.Simulated && t.Badge.Kind == "done" && slices.ContainsFunc(j.unfinished, lacksWork)
 }
 
-// missedTicks returns one tick for each range of missed ticks that has no known run.
-func (j *Job) missedTicks() (ticks []Tick) {
-	for _, m := range j.report.Missed {
-		if slices.ContainsFunc(j.ticks, func(t Tick) bool { return !t.Simulated && m.Includes(time.UnixMilli(t.Time)) }) {
+// listedTicks returns one tick for each entry of the job's unfinished work that has no known run.
+func (j *Job) listedTicks() (ticks []Tick) {
+	for _, e := range j.unfinished {
+		hasRun := func(t Tick) bool { return !t.Simulated && e.Includes(time.UnixMilli(t.Time)) }
+		if e.Kind == health.KindUnfinished || e.Last.IsZero() || slices.ContainsFunc(j.ticks, hasRun) { // see [Job.Problem]
 			continue
 		}
-		t := Tick{Time: ms(m.Last), Badge: Badge{"warning", "!", "missed"}, Why: "Not run: " + m.String() + "."}
-		if m.Expected {
-			t.Badge.Kind = "other"
+		t := Tick{Time: ms(e.Last), Badge: Badge{Kind: "other", Symbol: "!", Text: e.Label()}, Why: e.Text() + "."}
+		if e.Level.Unhealthy() {
+			t.Badge.Kind = "warning"
 		}
 		ticks = append(ticks, t)
 	}
-	return ticks[max(len(ticks)-maxTicks, 0):]
+	return ticks[:min(len(ticks), maxTicks)]
 }
 
 // noteUnrecorded remembers a run that failed before it acquired the lock, such as a function that

@@ -62,7 +62,7 @@ func (j *Job) recordTick(t Tick, outcome string) {
 
 // recentTicks returns the states of a job's recent ticks, newest first. The mutex must be held.
 func (b *Board) recentTicks(j *Job) []Tick {
-	ticks := slices.Concat(j.ticks, j.missedTicks())
+	ticks := slices.Concat(j.ticks, j.listedTicks())
 	indexOf := func(t Tick) int {
 		if i := slices.IndexFunc(ticks, t.same); i >= 0 {
 			return i

@@ -57,11 +57,12 @@ type Job struct {
 	Missed *Ended `json:"missed,omitempty"`
 
 	spec       job.Spec
-	monitoring *Monitoring   // nil until it has been read
-	report     health.Report // as downstream jobs see it
-	shown      health.Report // with the upstream jobs, and without the effects of a debugger
-	unrecorded string        // see noteUnrecorded
-	catchesUp  bool          // a run covers the ticks since the last completed tick
+	monitoring *Monitoring    // nil until it has been read
+	report     health.Report  // as downstream jobs see it
+	shown      health.Report  // with the upstream jobs, and without the effects of a debugger
+	unfinished []health.Entry // of shown
+	unrecorded string         // see noteUnrecorded
+	catchesUp  bool           // a run covers the ticks since the last completed tick
 	removed    bool
 	commits    int    // highest transaction count of any run
 	ticks      []Tick // the outcome of each recent tick's last run, in the order of those runs
