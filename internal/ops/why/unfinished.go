@@ -21,10 +21,11 @@ func unfinishedWork(f *Facts) (all, shown health.List) {
 	if f.Latest {
 		return all, all
 	}
-	if !f.Due && !f.Before.IsZero() { // a range includes the times between its ticks
-		return all, health.List{}
+	shown = all.Of(f.Tick)
+	if !f.Due && !f.Before.IsZero() { // an entry for a range also includes the times between its ticks
+		shown.Entries = slices.DeleteFunc(shown.Entries, func(e health.Entry) bool { return !e.Last.Equal(f.Tick) })
 	}
-	return all, all.Of(f.Tick)
+	return all, shown
 }
 
 // lockReport returns what the lock item alone shows.
