@@ -191,6 +191,7 @@ type Spec struct {
 	// MaxCursor is the maximum size of a checkpoint's cursor in bytes, up to MaxCursorLimit. The
 	// cursor is stored on the lock item, so it adds to the cost of every renewal. A write costs
 	// up to 2 units at DefaultMaxCursor and up to 6 at MaxCursorLimit. Transactions cost double.
+	// The cursor of Pages, and of Items with page tokens, may always have MaxCursorLimit bytes.
 	//
 	// The default is DefaultMaxCursor.
 	MaxCursor int

@@ -15,7 +15,7 @@ import (
 
 // Errors for calls that the state of the loop does not allow.
 var (
-	ErrSecondLoop      = errors.New("singleton: a run can have only one loop: do not retry a finished loop; merge two loops, or move one to a job with After")
+	ErrSecondLoop      = errors.New("singleton: a run can have only one loop: do not retry a finished loop; merge two loops, or use a job with After")
 	errAfterLoop       = errors.New("not allowed after a finished loop")
 	errAfterLastPage   = errors.New("not allowed after the loop's last page has failed: return the loop's error")
 	errLoopAfterCommit = errors.New("singleton: a loop is not allowed after Commit")

@@ -1,6 +1,7 @@
 package wire_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 func TestCursorRoundTrip(t *testing.T) {
@@ -23,9 +25,35 @@ func TestCursorRoundTrip(t *testing.T) {
 		if fields > 2 {
 			want.GapFrom = upTo(want.Since.UnixMilli())
 		}
+		want.Last = rapid.String().Draw(t, "last checkpoint")
+		for _, token := range rapid.SliceOf(rapid.String()).Draw(t, "page tokens") {
+			want.Lap = want.Lap.Pass(token)
+		}
+		if count := rapid.IntRange(0, job.MaxPartitions).Draw(t, "partitions"); count > 0 {
+			want.Split = wire.Split{Index: rapid.IntRange(0, count-1).Draw(t, "partition"), Count: count}
+		}
 		if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: want.Value()}); err != nil || got != want {
 			t.Fatalf("got %+v, %v, want %+v", got, err, want)
 		}
+	})
+}
+
+func TestLapFindsEveryCycle(t *testing.T) {
+	seed.Check(t, func(t *rapid.T) {
+		before, length := rapid.IntRange(0, 100).Draw(t, "pages before the cycle"), rapid.IntRange(1, 100).Draw(t, "pages in it")
+		var lap wire.Lap
+		for page := range 3 * (before + length) {
+			token := strconv.Itoa(min(page, before) + max(page-before, 0)%length)
+			if !lap.Repeats(token) {
+				lap = lap.Pass(token)
+				continue
+			}
+			if page < before+length {
+				t.Fatalf("page %d has a new token, but the lap reports a cycle", page)
+			}
+			return
+		}
+		t.Fatal("the lap has not found the cycle")
 	})
 }
 
