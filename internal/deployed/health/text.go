@@ -137,6 +137,10 @@ func (e Entry) adviceOfKind() string {
 	case KindGap:
 		return "This run covers the missing time, and repeats any work already done in it:"
 	case KindIgnoredError:
+		if e.Ignored.AfterCommit && isSecondCommit(e.Ignored.Err) {
+			return "The handler called Commit twice, or after its loop on a layer or library that is too old for that, so the code after the call did not run. " +
+				"First remove that call, or deploy the function with this version of solotick. This rerun repeats the whole tick:"
+		}
 		if e.Ignored.AfterCommit {
 			return "Code after Commit is not retried, so move it before Commit. This rerun repeats the whole tick:"
 		}
@@ -147,6 +151,12 @@ func (e Entry) adviceOfKind() string {
 	default:
 		return ""
 	}
+}
+
+// isSecondCommit reports whether a handler's error is a rejected Commit. Up to release 6b16a115, a loop
+// ended with a Commit. The second text is from a newer client that has detected such a wrapper.
+func isSecondCommit(message string) bool {
+	return strings.Contains(message, "can call Commit only once") || strings.Contains(message, "does not support commit after a loop")
 }
 
 func (e Entry) workLeftRerun() string {
