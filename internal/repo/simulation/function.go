@@ -66,15 +66,17 @@ type Function struct {
 	// Response is the JSON response of an adopted handler. The default is null.
 	Response string
 
-	Fails        bool                // the handler returns [ErrDown], at item FailAt if it has items
-	IgnoresError bool                // the loop fails at item FailAt, but the handler returns nil
-	FailAt       int                 // an index within a due time's items
-	BadItem      func(item int) bool // selects the items that the handler skips
-	Crashes      bool                // the function fails during init, so it leaves no record
+	Fails           bool                // the handler returns [ErrDown], at item FailAt if it has items
+	FailingAttempts int                 // like Fails, but only for the first attempts of each request
+	IgnoresError    bool                // the loop fails at item FailAt, but the handler returns nil
+	FailAt          int                 // an index within a due time's items
+	BadItem         func(item int) bool // selects the items that the handler skips
+	Crashes         bool                // the function fails during init, so it leaves no record
 
 	upstream string
 	dues     []Due
 	calls    int
+	attempts map[string]int             // handler calls by request ID
 	effects  map[effect]map[string]bool // the idempotency keys that each effect has received
 }
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aws/aws-lambda-go/lambdacontext"
+
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -46,6 +48,9 @@ func (s *Installation) handle(ctx context.Context, c call, run *singleton.Run) e
 	s.mu.Lock()
 	c.behavior = *c.f
 	c.f.calls++
+	if c.f.FailingAttempts > 0 && c.f.countAttempt(ctx) <= c.f.FailingAttempts {
+		c.behavior.Fails = true
+	}
 	s.running++
 	s.peak = max(s.peak, s.running)
 	s.mu.Unlock()
@@ -77,6 +82,16 @@ func (s *Installation) handle(ctx context.Context, c call, run *singleton.Run) e
 		c.apply(effect{due: due.Unix(), item: item}, rand.Text())
 	}
 	return nil
+}
+
+// countAttempt returns the number of handler calls for the context's request, including this one.
+func (f *Function) countAttempt(ctx context.Context) int {
+	invocation, _ := lambdacontext.FromContext(ctx)
+	if f.attempts == nil {
+		f.attempts = map[string]int{}
+	}
+	f.attempts[invocation.AwsRequestID]++
+	return f.attempts[invocation.AwsRequestID]
 }
 
 // due returns the latest due time that is not after the event's time, or after now if it has none.

@@ -1,0 +1,85 @@
+package main
+
+// This file has the pager's properties in TestAdviceProperties.
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/alert"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+// stopsTicks lists the causes that must page. The other causes are exempt:
+//
+//   - During a table outage, the observer cannot store an incident. It must raise the table's alarm instead.
+//   - A pause is deliberate, and a disabled trigger pages at the next check without a lost tick.
+//   - A function that no longer uses solotick in $LATEST has been uninstalled.
+//   - Ticks with skipped items, ignored errors or work left are completed.
+var stopsTicks = []string{"fail", "lost events", "kill", "timeout", "init", "undelivered", "delete", "rollback"}
+
+// A pagerWatch observes the pager from the start of a fault.
+type pagerWatch struct {
+	*incident
+	cause     string
+	began     time.Time
+	firstTick time.Time
+	deadline  time.Time // two grace periods and two checks after the first tick
+	wasQuiet  bool      // no incident was open, and the latest tick was completed
+	seen      int       // the number of alert events before the fault
+	wasOpen   bool
+}
+
+func (i *incident) watchPager(cause string) pagerWatch {
+	w := pagerWatch{incident: i, cause: cause, began: time.Now(), seen: len(i.Alerts()), wasOpen: len(i.OpenIncidents()) > 0}
+	w.firstTick = i.NextDue(i.job, w.began)
+	w.deadline = w.firstTick.Add(2*i.grace + 2*overdue.Every + time.Minute) // a check starts within its minute
+	w.wasQuiet = len(i.periods) == 0
+	i.TakeObserverLog()
+	return w
+}
+
+// afterTicks returns the time at which n ticks of the fault, Lambda's retries and a check have passed.
+func (w pagerWatch) afterTicks(n int) time.Time {
+	last := w.began
+	for range n {
+		last = w.NextDue(w.job, last)
+	}
+	return last.Add(15 * time.Minute)
+}
+
+// awaitDeadline waits with every full check.
+func (w pagerWatch) awaitDeadline() {
+	w.Until(w.firstTick.Add(-time.Minute))
+	w.Checks = simulation.FullChecks
+	w.Until(w.deadline)
+	w.Checks = simulation.SparseChecks
+}
+
+// check tests the properties at the end of the fault.
+func (w pagerWatch) check() {
+	pages := slices.DeleteFunc(w.Alerts()[w.seen:], func(e alert.Event) bool { return e.Action != alert.Trigger })
+	switch {
+	case w.cause == "outage":
+		if !strings.Contains(w.TakeObserverLog(), installation.TableFailure) {
+			w.Error("pager: the table outage raises no alarm")
+		}
+	case w.cause == "fail once":
+		missing, _ := w.Audit(w.job, time.Now().Add(-3*time.Minute))
+		if w.wasQuiet && len(missing) == 0 && len(pages) > 0 && !w.overtakes() {
+			w.Errorf("pager: Lambda's retry completed every tick, but got the page %s", pages[0].Summary)
+		}
+	case slices.Contains(stopsTicks, w.cause) && !time.Now().Before(w.deadline) && !w.wasOpen:
+		if len(pages) == 0 || pages[0].At.After(w.deadline) {
+			w.Errorf("pager: no incident by %s for the tick %s", w.deadline, w.firstTick)
+		}
+	}
+}
+
+// overtakes reports whether the next tick can start before Lambda's retry, which is then superseded.
+func (w pagerWatch) overtakes() bool {
+	return w.NextDue(w.job, w.firstTick).Sub(w.firstTick) <= time.Minute
+}

@@ -1,0 +1,287 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/repo/seed"
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+// TestAdviceProperties draws an incident, and runs the commands that why and the alerts print. The operator
+// only fills placeholders, checks the log if told to, and closes an entry if its work has run.
+//
+//   - While work is missing past its grace period, no report says healthy or "Nothing to do".
+//   - Every printed command is accepted, and a run does the work of its ticks.
+//   - Afterwards each effect exists once, unless the advice warned of the repeat. Also, status --check
+//     passes and every incident is resolved.
+//   - The pager reports a job that has stopped, and no failure that Lambda repairs; see [pagerWatch].
+//
+// The methods whose names start with "may" have the exemptions, which docs/guarantees.md states.
+//
+// To repeat a plan, set TEST_SEED=N and pass -run 'AdviceProperties/^N$'.
+func TestAdviceProperties(t *testing.T) {
+	first := seed.First(t)
+	for n := range uint64(20 * seed.Rounds(t)) {
+		t.Run(fmt.Sprint(first+n), func(t *testing.T) {
+			t.Parallel()
+			plan := drawIncident(first + n)
+			t.Logf("%+v", plan)
+			simulate(t, func(s *simulation.Installation) {
+				o := &onCall{incident: newIncident(s, plan), warned: map[time.Time]bool{}}
+				o.play()
+			})
+		})
+	}
+}
+
+// onCall is an operator who does what the reports say.
+type onCall struct {
+	*incident
+	warned map[time.Time]bool // due times whose repeat the advice announced
+}
+
+func (o *onCall) play() {
+	o.PassTicks(o.job, 2)
+	wantDoneOnce(o.Installation, o.job)
+	for n, fault := range o.plan.Faults {
+		if n > 0 {
+			o.PassTicks(o.job, 1)
+		}
+		o.inject(fault)
+	}
+	o.Pass(12 * time.Minute)
+	if o.plan.Late {
+		o.askWhy()
+		o.PassTicks(o.job, 1)
+	}
+	o.respond()
+	o.PassTicks(o.job, 1)
+	o.respond()
+
+	missing, repeated := o.Audit(o.job, time.Now().Add(-5*time.Minute))
+	if missing = slices.DeleteFunc(missing, o.mayStayMissing); len(missing) > 0 {
+		o.Errorf("afterwards, work is missing: %v", missing)
+	}
+	if repeated = slices.DeleteFunc(repeated, o.mayRepeat); len(repeated) > 0 {
+		o.Errorf("afterwards, an effect exists twice: %v", repeated)
+	}
+	o.Want(exitOK, "status --check")
+	if len(o.OpenIncidents()) > 0 {
+		o.Pass(2 * overdue.Every)
+	}
+	for _, open := range o.OpenIncidents() {
+		o.Errorf("pager: afterwards, an incident is open: %s", open.Summary)
+	}
+}
+
+// mayStayMissing has the exemptions for work that no report needs to list.
+func (o *onCall) mayStayMissing(d simulation.Due) bool {
+	age := time.Since(d.At)
+	wasOff := d.Off && !o.plan.catchesUp()
+	skipExpired := o.dueDuring(d.At, "bad item") && age > simulation.Day
+	errorExpired := o.dueDuring(d.At, "ignore") && age > 7*simulation.Day
+	return wasOff || skipExpired || errorExpired
+}
+
+// mayRepeat has the exemptions for repeated effects.
+func (o *onCall) mayRepeat(d simulation.Due) bool {
+	lockLost := o.dueBeforeEndOf(d.At, "repair") || o.dueBeforeEndOf(d.At, unlocked...)
+	return o.warned[d.At] || (o.plan.catchesUp() && lockLost)
+}
+
+// mayLookHealthy has the exemptions for work that is listed, but does not affect the job's health: gaps, and
+// entries from a pause or a skip.
+func (o *onCall) mayLookHealthy(d simulation.Due) bool {
+	return o.dueDuring(d.At, "pause", "bad item") || o.dueBeforeEndOf(d.At, "skip")
+}
+
+// mayAwaitNextTick returns the exemption for work that the job's next run covers.
+func (o *onCall) mayAwaitNextTick() func(simulation.Due) bool {
+	if !o.plan.catchesUp() {
+		return func(simulation.Due) bool { return false }
+	}
+	client, jobs := o.Client("report")
+	lock, err := client.Look(o.Context(), jobs[0].Spec.Name)
+	o.Must(err)
+	return func(d simulation.Due) bool { return d.At.After(lock.Tick) }
+}
+
+// An adviceStep is a printed command and the text that introduces it.
+type adviceStep struct{ Text, Command string }
+
+// has reports whether the step is a solotick command with one of the words.
+func (s adviceStep) has(words ...string) bool {
+	isOurs := strings.HasPrefix(s.Command, "solotick ")
+	return isOurs && slices.ContainsFunc(simulation.Words(s.Command), func(word string) bool { return slices.Contains(words, word) })
+}
+
+// isRemedy reports whether the step's command does a job's work or lets it proceed.
+func (s adviceStep) isRemedy() bool { return s.has("run", "resume", "release") && !s.has("--due") }
+
+var (
+	saysCheckLog = regexp.MustCompile(`(?i)check (the|its) log`)
+	saysRepeats  = regexp.MustCompile(`repeats (all|any work|the pages|the whole|its other)`)
+	saysAllDone  = regexp.MustCompile(`Nothing to do[.:,]`)
+)
+
+// respond follows the alerts if the plan says so, and then why's first remedy until there is none.
+func (o *onCall) respond() {
+	if o.plan.Alerts {
+		for _, m := range slices.Backward(o.TakeMessages()) {
+			o.followAlert(m)
+		}
+	}
+	previous := ""
+	for range 60 {
+		steps := o.askWhy()
+		first := slices.IndexFunc(steps, adviceStep.isRemedy)
+		if first < 0 || o.Failed() {
+			return
+		}
+		if steps[first].Command == previous {
+			o.Fatalf("why repeats the command %s", previous)
+		}
+		previous = steps[first].Command
+		if !o.closeWhatRan(steps[first]) {
+			o.run(steps[first], exitOK)
+		}
+	}
+	o.Error("60 commands are not enough")
+}
+
+// askWhy checks what the reports say, and returns the steps of why.
+func (o *onCall) askWhy() []adviceStep {
+	var why struct {
+		Next, Command string
+		Also          []adviceStep
+	}
+	o.JSON(&why, "why", "report")
+	o.Note("why: %+v", why)
+	steps := append([]adviceStep{{Text: why.Next, Command: why.Command}}, why.Also...)
+
+	missing, _ := o.Audit(o.job, time.Now().Add(-o.grace-time.Minute))
+	missing = slices.DeleteFunc(missing, o.mayStayMissing)
+	if len(missing) == 0 {
+		return steps
+	}
+	missing = slices.DeleteFunc(missing, o.mayAwaitNextTick())
+	if text := o.Solotick("why", "report").Stdout; len(missing) > 0 && saysAllDone.MatchString(text) {
+		o.Errorf("why has nothing to do, but work is missing: %v", missing)
+	}
+	var status struct{ Jobs []struct{ Health string } }
+	o.JSON(&status, "status", "report")
+	missing = slices.DeleteFunc(missing, o.mayLookHealthy)
+	if len(missing) > 0 && status.Jobs[0].Health == "healthy" {
+		o.Errorf("status says healthy, but work is missing: %v", missing)
+	}
+	return steps
+}
+
+// followAlert runs the commands of an alert, which may be outdated by now.
+func (o *onCall) followAlert(m simulation.Message) {
+	text := ""
+	for line := range strings.Lines(m.Text) {
+		step := adviceStep{Text: text, Command: strings.TrimPrefix(strings.TrimSpace(line), "Run: ")}
+		switch {
+		case step.isRemedy():
+			if !o.closeWhatRan(step) && !o.promptWarns(step) {
+				o.run(step, exitOK, exitFailed) // a later tick or command may have done the work
+			}
+			text = ""
+		case step.has("why", "status", "history"):
+			o.run(step, exitOK, exitFailed)
+		default:
+			text += line
+		}
+	}
+}
+
+// promptWarns declines a forced run, and reports whether its prompt said that the work needs no run.
+func (o *onCall) promptWarns(step adviceStep) bool {
+	if !step.has("--force") {
+		return false
+	}
+	answers := o.Answers
+	defer func() { o.Answers = answers }()
+	o.Answers = "n\n"
+	prompt := o.Shell(o.filled(step)).Stderr
+	return strings.Contains(prompt, "already rerun") || strings.Contains(prompt, "was closed")
+}
+
+// closeWhatRan checks the log if the step says so. It closes the step's ticks whose work has run, and reports
+// whether the step's command is then outdated.
+func (o *onCall) closeWhatRan(step adviceStep) (outdated bool) {
+	if !saysCheckLog.MatchString(step.Text) {
+		return false
+	}
+	dues := o.duesOf(step)
+	ran := slices.DeleteFunc(slices.Clone(dues), func(d simulation.Due) bool { return !o.isDone(d) })
+	var ticks []string
+	if len(ran) > 1 && len(ran) == len(dues) {
+		ticks = []string{fmt.Sprint(ran[0], "..", ran[len(ran)-1])}
+	} else {
+		for _, d := range ran {
+			ticks = append(ticks, d.String())
+		}
+	}
+	for _, tick := range ticks {
+		out := o.Solotick("progress", "report", "--close", "--tick", tick, "--reason", "it ran without the lock")
+		outdated = outdated || out.Code == exitOK || !o.plan.catchesUp()
+	}
+	return outdated
+}
+
+func (o *onCall) isDone(d simulation.Due) bool {
+	least, _ := o.Effects(o.job, d.At)
+	return least > 0
+}
+
+// duesOf returns the due times that a run command names.
+func (o *onCall) duesOf(step adviceStep) []simulation.Due {
+	words := simulation.Words(o.filled(step))
+	flag := func(names ...string) time.Time {
+		i := slices.IndexFunc(words, func(word string) bool { return slices.Contains(names, word) })
+		at, _ := time.Parse(time.RFC3339, words[i+1]) // zero without the flag
+		return at
+	}
+	from, to := flag("--from"), flag("--to", "--tick")
+	if from.IsZero() {
+		from = to
+	}
+	return slices.DeleteFunc(slices.Clone(o.Dues(o.job)), func(d simulation.Due) bool {
+		return d.At.Before(from.Truncate(time.Minute)) || d.At.After(to)
+	})
+}
+
+func (o *onCall) filled(step adviceStep) string {
+	return strings.ReplaceAll(step.Command, "FIRST_TICK", o.Dues(o.job)[0].String())
+}
+
+// run runs a printed command. It checks the exit code and the effect, and records the announced repeats.
+func (o *onCall) run(step adviceStep, codes ...int) {
+	_, before := o.Audit(o.job, time.Now())
+	out := o.Shell(o.filled(step))
+	if !slices.Contains(codes, out.Code) {
+		o.Errorf("%s: exit code %d", step.Command, out.Code)
+	}
+	if !step.isRemedy() {
+		return
+	}
+	o.Pass(time.Minute)
+	undone := slices.DeleteFunc(o.duesOf(step), o.isDone)
+	if out.Code == exitOK && len(undone) > 0 {
+		o.Errorf("%s: succeeded without the work of %v", step.Command, undone)
+	}
+	_, after := o.Audit(o.job, time.Now())
+	for _, d := range after {
+		if !slices.Contains(before, d) && saysRepeats.MatchString(step.Text) {
+			o.warned[d.At] = true
+		}
+	}
+}
