@@ -82,6 +82,11 @@ type faultPeriod struct {
 	from, to time.Time
 }
 
+// includes also accepts a due time whose run or retry the period may have affected.
+func (p faultPeriod) includes(due time.Time) bool {
+	return due.After(p.from.Add(-time.Minute)) && !due.After(p.to)
+}
+
 func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 	f := &simulation.Function{Name: "report", Schedule: p.Schedule, Scheduler: p.Scheduler, FailAt: 1}
 	i := &incident{Installation: s, plan: p, job: f, source: f}
@@ -125,7 +130,7 @@ func (i *incident) during(name string, action func()) {
 // dueDuring reports whether a time is within a period with one of the names.
 func (i *incident) dueDuring(at time.Time, names ...string) bool {
 	return slices.ContainsFunc(i.periods, func(p faultPeriod) bool {
-		return slices.Contains(names, p.name) && at.After(p.from.Add(-time.Minute)) && !at.After(p.to)
+		return slices.Contains(names, p.name) && p.includes(at)
 	})
 }
 

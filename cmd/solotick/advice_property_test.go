@@ -72,8 +72,9 @@ func (o *onCall) play() {
 		o.Errorf("afterwards, an effect exists twice: %v", repeated)
 	}
 	o.Want(exitOK, "status --check")
-	if len(o.OpenIncidents()) > 0 {
-		o.Pass(2 * overdue.Every)
+	// The recovery of a job that has failed repeatedly is reported only after a quiet hour.
+	for limit := time.Now().Add(time.Hour + 2*overdue.Every); len(o.OpenIncidents()) > 0 && time.Now().Before(limit); {
+		o.Pass(overdue.Every)
 	}
 	for _, open := range o.OpenIncidents() {
 		o.Errorf("pager: afterwards, an incident is open: %s", open.Summary)
@@ -86,7 +87,24 @@ func (o *onCall) mayStayMissing(d simulation.Due) bool {
 	wasOff := d.Off && !o.plan.catchesUp()
 	skipExpired := o.dueDuring(d.At, "bad item") && age > simulation.Day
 	errorExpired := o.dueDuring(d.At, "ignore") && age > 7*simulation.Day
-	return wasOff || skipExpired || errorExpired
+	return wasOff || skipExpired || errorExpired || o.mayBeUnseen(d)
+}
+
+// mayBeUnseen is the exemption for a tick that has no stored event, and that no check saw overdue before
+// its schedule or lock was changed.
+func (o *onCall) mayBeUnseen(d simulation.Due) bool {
+	for n, fault := range o.periods[:max(len(o.periods)-1, 0)] {
+		leavesNoEvent := slices.Contains([]string{"outage", "undelivered", "init", "lost events"}, fault.name)
+		erased := slices.Contains([]string{"reschedule", "toggle", "disappear", "repair"}, o.periods[n+1].name)
+		lastCheck := fault.to.Truncate(overdue.Every)
+		if fault.name == "outage" {
+			lastCheck = fault.from
+		}
+		if leavesNoEvent && erased && fault.includes(d.At) && d.At.Add(o.grace).After(lastCheck) {
+			return !o.plan.catchesUp() || o.periods[n+1].name == "repair"
+		}
+	}
+	return false
 }
 
 // mayRepeat has the exemptions for repeated effects.
