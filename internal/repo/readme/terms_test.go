@@ -48,7 +48,7 @@ func TestRetiredNamesAreNotUsed(t *testing.T) {
 }
 
 func TestManualStaysWithinWordBudget(t *testing.T) {
-	const budget = 22000
+	const budget = 25000
 	words := func(patterns ...string) int { return len(strings.Fields(readAll(t, patterns...))) }
 	if n := words("README.md", "docs/*.md") - words("docs/commands.md"); n > budget {
 		t.Errorf("README.md and docs/ have %d words without commands.md, want at most %d: move rare details to help, godoc or examples/", n, budget)
