@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/change"
@@ -23,7 +26,7 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j healt
 	}
 	edit := t.newEdit(ctx, j, state, f)
 	if f.tick == "" {
-		return change.Changed{}, fmt.Errorf("--close requires --tick TIME or --tick FIRST..LAST: `%s` lists the unfinished work", t.commandLine("why", name))
+		return t.closeIncident(ctx, client, edit)
 	}
 	first, last, err := ticksToClose(ctx, client, j, f.tick)
 	if err != nil {
@@ -41,6 +44,26 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j healt
 		err = fmt.Errorf("%w, or only for a longer period, which you must close as a whole: see `%s`", err, t.commandLine("why", name))
 	}
 	return done, err
+}
+
+func (t *target) closeIncident(ctx context.Context, client *operator.Client, edit change.Edit) (change.Changed, error) {
+	done, err := change.CloseIncident(ctx, client, edit)
+	if errors.Is(err, change.ErrTriggerOn) {
+		why := t.commandLine("why", edit.Job.Spec.Name)
+		err = fmt.Errorf("%w, so --close requires --tick TIME or --tick FIRST..LAST: `%s` lists the unfinished work", err, why)
+	}
+	return done, err
+}
+
+// jobsToEdit returns the jobs that the arguments of progress select. Only --close applies to a lost job.
+// Its alert has the name that it had when it was lost, which may now select other jobs too.
+func (t *target) jobsToEdit(cmd *cobra.Command, args []string, f progressFlags) (*operator.Client, []health.Job, error) {
+	client, jobs, err := t.findJobs(cmd, args, f.closes)
+	lost := slices.DeleteFunc(slices.Clone(jobs), func(j health.Job) bool { return j.Lost == "" })
+	if f.tick == "" && len(lost) > 0 {
+		jobs = lost
+	}
+	return client, jobs, err
 }
 
 // ticksToClose parses one tick, or an inclusive range of the form FIRST..LAST.

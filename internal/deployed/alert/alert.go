@@ -21,8 +21,15 @@ const (
 	Healthy     State = ""
 	Failing     State = "failing"
 	Overdue     State = "overdue"
-	Disabled    State = "disabled" // the trigger was turned off outside a deployment
+	Disabled    State = "disabled" // the trigger was turned off or deleted
+	Bypassed    State = "bypassed" // the trigger invokes the function without the lock
 	Disappeared State = "disappeared"
+)
+
+// These subjects of alerts are never stored.
+const (
+	closed State = "closed" // the incident has ended without a recovery
+	off    State = "off"    // the schedule is outside its dates
 )
 
 // String returns the state as it appears in alerts, such as "recovered" for Healthy.
@@ -70,36 +77,53 @@ type Record struct {
 	Cause     int64 `json:"cause,omitempty"`
 	CauseTick int64 `json:"cause_tick,omitempty"`
 	Paused    int64 `json:"paused,omitempty"`
+	// Blocked is positive if the job could not run during the reported problem, and no run has failed
+	// since. It is the start of the last run before that, or 1.
+	Blocked int64 `json:"blocked,omitempty"`
+	// Spared is the latest failed tick whose alert has waited for a retry. Waiting is the first check that
+	// waited for the retry of a run without a tick.
+	Spared  int64 `json:"spared,omitempty"`
+	Waiting int64 `json:"waiting,omitempty"`
+	// Closed is the time of the latest closure of the trigger's incident.
+	Closed int64 `json:"closed,omitempty"`
 
-	again    bool        // the job has a new problem, although its state may be the same
-	notices  *noticeNews // nil unless the next alert mentions completed ticks
-	move     *move       // nil unless the job may have been renamed
-	bypassed bool        // the job disappeared, but its trigger still invokes the function
-	test     bool        // the alert only tests a route
-	items    *itemNews   // nil unless the next alert mentions items
+	// Trigger is the rule or schedule of a discovered job, and Ends is its end date. Seen is the first
+	// check that found the job with a trigger, and LostAt is the first that has not found it since.
+	Trigger string `json:"trigger,omitempty"`
+	Ends    int64  `json:"ends,omitempty"`
+	Seen    int64  `json:"seen,omitempty"`
+	LostAt  int64  `json:"lost_at,omitempty"`
+	// OutsideSince is the first check that found the schedule outside its dates, or [notRunning].
+	OutsideSince int64 `json:"outside_since,omitempty"`
+
+	again   bool        // the job has a new problem, although its state may be the same
+	notices *noticeNews // nil unless the next alert mentions completed ticks
+	move    *move       // nil unless the job may have been renamed
+	subject State       // the alert's subject, if it is [closed] or [off]
+	test    bool        // the alert only tests a route
+	items   *itemNews   // nil unless the next alert mentions items
 }
 
 // Name returns the job's name for messages and commands.
 func (r Record) Name() string { return cmp.Or(r.Job.Label, r.Job.Name) }
 
-// Disappear returns the record of a job that no longer exists. If the job's trigger still invokes
-// the function, bypassing is the trigger's name.
-func (r Record) Disappear(bypassing string) Record {
-	r.State, r.bypassed = Disappeared, bypassing != ""
+// Disappear returns the record of a job that no longer exists.
+func (r Record) Disappear() Record {
+	r.State = Disappeared
 	r.Reason = "its function, wrapper or trigger was removed or replaced, so the lock " + r.Job.Name + " is no longer monitored"
-	if r.bypassed {
-		r.Reason = bypassing + " still invokes the function, but now bypasses the lock, so runs can overlap and ignore a pause"
-	}
 	return r
 }
 
 // Observation is the result of polling a job.
 type Observation struct {
 	health.Report
-	Trigger     string // the job's history.Watched.Trigger
-	TriggerName string // the rule or schedule of a discovered job
-	Incomplete  bool   // a read failed, so the job may have other problems
-	Full        bool   // the poll has looked for missed ticks and gaps
+	Trigger      string // the job's history.Watched.Trigger
+	TriggerName  string // the rule or schedule of a discovered job
+	Incomplete   bool   // a read failed, so the job may have other problems
+	Full         bool   // the poll has looked for missed ticks and gaps
+	OutsideDates bool   // the schedule is before its start date or after its end date
+	// Closure is an operator's new request to close the incident of a trigger that is off, or nil.
+	Closure *health.Closure
 	// Gap describes the gap of a job without After, if [Record.AwaitsGap] and no operator caused it.
 	Gap *health.Notice
 }
@@ -121,7 +145,11 @@ func (o Observation) Problem(offReported bool) (_ State, reason string) {
 
 // Next returns r updated with the job's health in o. See also [Record.NeedsAlert].
 func (r Record) Next(o Observation, now time.Time) Record {
-	return r.nextState(o, now).withNotices(o, r, now).withMissed(o, r.State, now).withItems(o, r.State, now)
+	next := r.nextState(o, now)
+	if next.subject == closed { // any other news follows at the next check
+		return next
+	}
+	return next.withNotices(o, r, now).withMissed(o, r.State, now).withItems(o, r.State, now).withDates(o, r, now)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

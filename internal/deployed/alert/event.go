@@ -66,9 +66,7 @@ type Origin struct {
 func (o Origin) event(r Record, action, function string, at time.Time) Event {
 	subject, reason := r.Change()
 	state := strings.NewReplacer("with an ", "", "with ", "", " ", "_").Replace(subject.String())
-	if r.bypassed {
-		state = "bypassed"
-	} else if r.test {
+	if r.test {
 		state = "test"
 	}
 	lock := sha256.Sum256([]byte(o.Scope + "\n" + r.Job.Name)) // a lock's name can exceed a pager's limit

@@ -65,9 +65,9 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	switch {
 	case u.Alerts:
 		id = u.id()
-	case !in.Open && r.State != Healthy && r.State != Disappeared && !u.Observation.Paused && !u.Observation.Incomplete:
+	case !in.Open && u.hasProblem():
 	case in.Open && r.State == Healthy:
-		if r = in.Record.nextState(u.Observation, u.At); r.State != Healthy {
+		if r = in.catchUp(u); r.State != Healthy {
 			return in, false
 		}
 	default:
@@ -75,32 +75,80 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 		in.Last = ""
 		return in, changed
 	}
-	in.Changed, in.Function, in.Record.Job = u.At.UnixMilli(), cmp.Or(u.Function, in.Function), r.Job
+	in.Changed = u.At.UnixMilli()
+	in.Function = cmp.Or(u.Function, in.Function)
+	in.Record.Job = r.Job
 	if id != "" && id == in.Last {
 		return in, true
 	}
-	action := Trigger
-	switch subject, _ := r.Change(); {
-	case subject != r.State, r.State == Disappeared && !r.bypassed && !in.Open:
-		action = Notice
-	case r.State == Healthy, r.State == Disappeared && !r.bypassed: // a removed job cannot recover
-		action, in.Open = Resolve, false
-	default:
-		in.Open, in.Record = true, r
-		// This copy only decides the recovery. Checks do not update it, so it must not wait for one.
-		in.Record.Recovered, in.Record.QuietSince, in.Record.SkippedKeys = 0, u.At.Add(-missedWait).UnixMilli(), ""
+	in.Last = id
+	return o.queue(in, r, u), true
+}
+
+func (u Update) hasProblem() bool {
+	state := u.After.State
+	return state != Healthy && state != Disappeared && !u.Observation.Paused && !u.Observation.Incomplete
+}
+
+// catchUp returns the next record for an open incident whose job is healthy, according to its own record.
+func (in Incident) catchUp(u Update) Record {
+	if u.After.Closed > in.Record.Closed {
+		return in.Record.dismiss(u.After.Reason)
 	}
-	in.Last, in.Unsent = id, enqueue(in.Unsent, o.event(r, action, in.Function, u.At))
-	return in, true
+	return in.Record.nextState(u.Observation, u.At)
+}
+
+// action returns the action of the event for a record's alert.
+func (in Incident) action(r Record) string {
+	switch subject, _ := r.Change(); {
+	case subject == closed:
+		return Resolve
+	case subject != r.State, r.State == Disappeared && !in.Open:
+		return Notice
+	case r.State == Healthy, r.State == Disappeared: // a removed job cannot recover
+		return Resolve
+	}
+	return Trigger
+}
+
+// queue adds the events for a record's alert.
+func (o Origin) queue(in Incident, r Record, u Update) Incident {
+	action := in.action(r)
+	in.Unsent = enqueue(in.Unsent, o.event(r, action, in.Function, u.At))
+	switch action {
+	case Trigger:
+		in.Open = true
+		in.Record = r
+		// This copy only decides the recovery. Checks do not update it, so it must not wait for one.
+		in.Record.Recovered = 0
+		in.Record.QuietSince = u.At.Add(-missedWait).UnixMilli()
+		in.Record.SkippedKeys = ""
+	case Resolve:
+		in.Open = false
+		if notice, found := r.missedNotice(u.Observation); found { // a pager shows no text of a resolve
+			in.Unsent = enqueue(in.Unsent, o.event(notice, Notice, in.Function, u.At))
+		}
+	}
+	return in
 }
 
 // id identifies a change. It ignores the reason for a state, which can differ between checks.
+//
+// An earlier release may have queued the change, so the hashed text must not change. It is how those
+// releases printed a stored [Record].
 func (u Update) id() string {
 	subject, reason := u.After.Change()
 	if subject == u.After.State {
 		reason = ""
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, u.Before, subject, reason)))[:32]
+	r := u.Before
+	fields := fmt.Sprint([]any{
+		r.Job, r.State, r.Reason, r.LastRun, r.LastTick, r.QuietSince, r.Recovered, r.Rerun, r.Off,
+		r.Skipped, r.SkippedThrough, r.SkippedKeys, r.SkipsReported, r.SkippedAgain, r.Undone, r.Ignored,
+		r.Gap, r.GapReported, r.Missed, r.MissedReported, r.Cause, r.CauseTick, r.Paused,
+	})
+	before := "{" + fields[1:len(fields)-1] + " false <nil> <nil> false false <nil>}"
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, before, subject, reason)))[:32]
 }
 
 // enqueue adds an event. A trigger replaces the unsent triggers and resolves, so that a backlog

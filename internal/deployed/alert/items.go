@@ -97,7 +97,7 @@ func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Ti
 
 // NeedsAlert reports whether a result of [Record.Next] must be published.
 func (r Record) NeedsAlert(before Record) bool {
-	return r.State != before.State || r.again || r.items != nil || r.notices != nil
+	return r.State != before.State || r.again || r.subject != "" || r.items != nil || r.notices != nil
 }
 
 // itemChange is like [Record.Change], but ignores notices.

@@ -86,7 +86,7 @@ func (t Topic) Describe(batch []Record, escape func(string) string) (title, body
 		return t.summarize(batch, escape)
 	}
 	r := batch[0]
-	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), escape(t.command(r, escape)), t.describeNotices(r, escape)+t.describeMove(r, escape)+t.describeItems(r, escape))
+	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), escape(t.command(r, escape)), t.describeNotices(r, escape)+t.describeClosing(r, escape)+t.describeMove(r, escape)+t.describeItems(r, escape))
 }
 
 // command returns the command that explains a record's alert.
@@ -95,7 +95,9 @@ func (t Topic) command(r Record, escape func(string) string) string {
 	switch {
 	case r.test:
 		args = []string{"status"}
-	case r.bypassed:
+	case r.subject == closed: // the job may no longer exist
+		args = []string{"status"}
+	case r.State == Bypassed:
 		args = []string{"scan", discovery.FunctionName(r.Name())}
 	case r.State == Disappeared: // the stack no longer has the job
 		args = []string{"history", r.Job.Name, "--table", t.Table}
@@ -122,8 +124,10 @@ func (r Record) topic() string {
 		return "completed despite an error"
 	case r.test:
 		return "test"
-	case r.bypassed:
+	case change == Bypassed:
 		return "bypasses the lock"
+	case change == closed, change == off:
+		return change.String()
 	}
 	return r.State.String()
 }
@@ -132,7 +136,9 @@ func (r Record) headline() string {
 	switch topic := r.topic(); {
 	case r.test:
 		return "test alert for " + r.Name()
-	case topic == string(r.State) && r.State != Disappeared:
+	case topic == string(closed):
+		return r.Name() + " had its incident closed"
+	case topic == string(off), topic == string(r.State) && r.State != Disappeared:
 		return r.Name() + " is " + topic
 	default:
 		return r.Name() + " " + topic
@@ -177,7 +183,7 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 			if change, _ := r.Change(); change != state {
 				continue
 			}
-			if r.bypassed {
+			if r.State == Bypassed {
 				command = "scan"
 			}
 			line := escape(r.line())
@@ -197,7 +203,7 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 }
 
 func summaryOrder() []State {
-	return []State{Failing, Overdue, Disabled, Disappeared, withMissedTicks, withWorkLeft, withDroppedData, withSkips, withIgnoredError, Healthy}
+	return []State{Failing, Overdue, Disabled, Bypassed, Disappeared, off, withMissedTicks, withWorkLeft, withDroppedData, withSkips, withIgnoredError, closed, Healthy}
 }
 
 // statesOf returns the subjects of a batch's alerts, in the order of a summary. A subject that a later

@@ -65,11 +65,15 @@ func TestArbitraryTextStaysText(t *testing.T) {
 	for range 200 {
 		r := Record{Job: overdue.Job{Name: arbitrary()}, State: Failing, Reason: arbitrary()}
 		if random.IntN(3) == 0 {
-			r = r.Disappear([]string{"", arbitrary()}[random.IntN(2)])
+			r = []Record{r.Disappear(), r.Lose(Loss{Reason: arbitrary(), Bypassed: true, Confirmed: true})}[random.IntN(2)]
 		}
 		batch := slices.Repeat([]Record{r}, []int{1, 1, 50}[random.IntN(3)])
 		text, title, description := publish(t, batch...)
-		if strings.Count(text, "\nRun: ") != 1 || len(batch) == 1 && strings.Count(text, "\n") != 5 || strings.ContainsFunc(strings.ReplaceAll(text, "\n", ""), shell.Hidden) {
+		lines := 5
+		if r.State == Bypassed { // the closing command
+			lines += 3
+		}
+		if strings.Count(text, "\nRun: ") != 1 || len(batch) == 1 && strings.Count(text, "\n") != lines || strings.ContainsFunc(strings.ReplaceAll(text, "\n", ""), shell.Hidden) {
 			t.Fatalf("text %q", text)
 		}
 		for line := range strings.SplitSeq(title+"\n"+description, "\n") {

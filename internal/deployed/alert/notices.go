@@ -65,6 +65,7 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 		r.State = before.State
 		r.Reason = before.Reason
 		r.Recovered = before.Recovered
+		r.Blocked = before.Blocked
 	}
 	r.notices = &noticeNews{list: list, only: r.State == before.State && !r.again}
 	return r
@@ -175,6 +176,13 @@ func (o Observation) RecentNotices(now time.Time) (texts []string) {
 
 // Change returns the subject of the record's alert, and the reason.
 func (r Record) Change() (_ State, reason string) {
+	switch r.subject {
+	case closed:
+		return closed, r.Reason
+	case off:
+		return off, outsideDates
+	default:
+	}
 	state, reason := r.itemChange()
 	if r.notices == nil {
 		return state, reason

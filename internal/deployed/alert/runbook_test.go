@@ -16,7 +16,7 @@ func everyAlert(t *testing.T) []Record {
 	t.Helper()
 	job := overdue.Job{Name: "report"}
 	test, _, _ := Origin{}.Test(job.Name, "", "", time.Now())
-	all := []Record{test, Record{Job: job}.Disappear("rule/nightly")}
+	all := []Record{test}
 	for _, state := range declaredStates(t) {
 		all = append(all, Record{Job: job, State: state})
 	}

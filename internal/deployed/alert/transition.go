@@ -21,11 +21,14 @@ const (
 type transition int
 
 const (
-	// unchanged keeps the record, because a healthy job has no problem or a read has failed.
+	// unchanged keeps the State, because a healthy job has no problem or a read has failed.
 	unchanged transition = iota
+	// waiting keeps a job Healthy while Lambda retries its failed run.
+	waiting
 	// opened reports the problem of a healthy job, or a different problem than the reported one.
 	opened
-	// reopened reports a new problem after an operator's skip or resume, even in the same State.
+	// reopened reports a new problem after an operator's skip, resume or correction of the settings,
+	// even in the same State.
 	reopened
 	// persisted keeps the State of a job that still has a problem.
 	persisted
@@ -33,66 +36,153 @@ const (
 	settling
 	// recovered makes the job Healthy. That takes completed work, not a pause or a new schedule.
 	recovered
+	// corrected makes the job Healthy without a run, because only its settings were wrong.
+	corrected
+	// dismissed makes the job Healthy without a recovery; see [Record.dismissal].
+	dismissed
 )
 
 // transition chooses the transition for a job whose most serious problem is now found.
 func (r Record) transition(o Observation, found State, now time.Time) transition {
-	if found != Healthy {
-		switch {
-		case found != Disabled && r.failsAgain(o, now):
-			return reopened
-		case r.covers(found):
-			return persisted
-		}
-		return opened
+	switch {
+	case found == Healthy:
+		return r.ending(o, now)
+	case found == Failing && r.awaitsRetry(o, now):
+		return waiting
+	case found != Disabled && (r.failsAgain(o, now) || r.failsAfterCorrection(o)):
+		return reopened
+	case r.covers(found):
+		return persisted
 	}
+	return opened
+}
+
+// ending chooses the transition for a job that has no problem now.
+func (r Record) ending(o Observation, now time.Time) transition {
 	switch {
 	case r.State == Healthy, o.Incomplete:
 		return unchanged
-	case r.completion(o.Lock) == "", r.flapping(now), r.awaitsMissed(o, now):
+	case r.awaitsMissed(o, now):
 		return settling
+	case r.completion(o.Lock) != "" && !r.flapping(now):
+		return recovered
+	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now):
+		return corrected
+	case r.dismissal(o) != "":
+		return dismissed
 	}
-	return recovered
+	return settling
 }
 
 func (r Record) nextState(o Observation, now time.Time) Record {
 	r.again = false
-	if o.Paused {
+	r.subject = ""
+	switch {
+	case o.Closure != nil && !o.Incomplete:
+		return r.closeTrigger(*o.Closure)
+	case o.Paused:
 		return r.withPause(o.Lock.Paused)
-	}
-	if o.Incomplete && r.State == Disabled { // the trigger's state may be what could not be read
+	case o.Incomplete && r.State == Disabled: // the trigger's state may be what could not be read
 		return r
 	}
 	mayBeOff := o.Trigger != "" || o.Incomplete
 	r.Off = mayBeOff && (r.Off || r.State == Disabled)
 
-	found, reason := o.Problem(r.Off)
+	found, reason := r.problem(o, now)
 	switch r.transition(o, found, now) {
 	case unchanged:
+		r.Waiting = 0
+	case waiting:
+		r = r.withWait(o, now)
 	case opened:
-		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now)
+		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now).withBlock(o)
 	case reopened:
-		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now)
+		r.Blocked = 0
+		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now).withBlock(o)
 		r.again = true
 	case persisted:
-		r = r.withEvidence(o, found)
-		if r.Cause == 0 { // the record is from an earlier release
-			r = r.withCause(o, now)
-		}
+		r = r.persist(o, found, now)
 	case settling:
 		r.QuietSince = cmp.Or(r.QuietSince, now.UnixMilli())
 	case recovered:
 		r = r.enter(Healthy, r.completion(o.Lock))
 		r.Recovered = now.UnixMilli()
+	case corrected:
+		r = r.enter(Healthy, "it can run again")
+	case dismissed:
+		r = r.dismiss(r.dismissal(o))
 	}
 	return r
 }
 
 func (r Record) enter(state State, reason string) Record {
+	if state == Healthy {
+		r.Blocked = 0
+	}
 	r.State = state
 	r.Reason = reason
 	r.QuietSince = 0
+	r.Spared = 0
+	r.Waiting = 0
 	return r
+}
+
+func (r Record) persist(o Observation, found State, now time.Time) Record {
+	if r.Cause == 0 { // the record is from an earlier release
+		r = r.withCause(o, now)
+	}
+	return r.withEvidence(o, found).withBlock(o)
+}
+
+// withBlock stores that the job cannot run.
+func (r Record) withBlock(o Observation) Record {
+	if o.Report.Problem() != "" {
+		r.Blocked = max(health.LastStart(o.Lock).UnixMilli(), 1)
+	}
+	return r
+}
+
+// failsAfterCorrection reports whether a job that could not run has since started a run that failed.
+func (r Record) failsAfterCorrection(o Observation) bool {
+	if r.Blocked == 0 || o.Report.Problem() != "" || o.Failure == "" {
+		return false
+	}
+	return health.LastStart(o.Lock).UnixMilli() > r.Blocked
+}
+
+// dismissal says why the reported problem no longer needs an incident, or returns "".
+func (r Record) dismissal(o Observation) string {
+	switch {
+	case r.State == Disabled && o.OutsideDates:
+		return outsideDates
+	case r.State == Bypassed && !r.HadTrigger(): // no tick will ever complete
+		return "its function has solotick again"
+	case o.Closed != nil:
+		return closedBy(*o.Closed)
+	}
+	// A pause or a new schedule can end the problem, and leave only its tick to be closed.
+	c, found := o.Closures.Of(time.UnixMilli(r.CauseTick))
+	if found && c.At.UnixMilli() > r.Cause && (r.State == Failing || r.State == Overdue) {
+		return closedBy(c)
+	}
+	return ""
+}
+
+func closedBy(c health.Closure) string { return c.By + " gave the reason: " + c.Reason }
+
+// dismiss ends the job's incident, if it has one. The alert does not claim a recovery.
+func (r Record) dismiss(reason string) Record {
+	if r.State != Healthy {
+		r.subject = closed
+	}
+	r.Off = false
+	return r.enter(Healthy, reason)
+}
+
+// closeTrigger applies an operator's closure to a job whose trigger is off, deleted or bypassed.
+func (r Record) closeTrigger(c health.Closure) Record {
+	r.Closed = c.At.UnixMilli()
+	return r.dismiss(closedBy(c))
 }
 
 // covers reports whether an earlier alert makes an alert about the found problem unnecessary.

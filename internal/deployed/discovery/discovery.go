@@ -148,7 +148,7 @@ func (f *finder) selects(fn *Function) bool { return fn.Adopted || fn.Incomplete
 // returns reports whether the search's result includes a function. An unadopted function is partial
 // if one of its aliases was not read and may be a job.
 func (f *finder) returns(fn *Function) bool {
-	scheduled := fn.Triggers != nil || fn.encrypted
+	scheduled := fn.Triggers != nil || fn.encrypted != nil
 	return fn.Adopted || fn.Partial || (f.selects(fn) && (scheduled || len(f.Names) > 0))
 }
 

@@ -61,8 +61,9 @@ type Function struct {
 	badSpec         string   // why SOLOTICK_SPEC is invalid
 	badVariables    []string // the names of the other invalid variables
 	after           dependency
-	encrypted       bool // one of the function's schedules cannot be decrypted
-	environmentSize int  // see [trigger.EnvironmentSize]
+	unlocked        []unlockedTrigger
+	encrypted       []string // the names of the schedules that cannot be decrypted
+	environmentSize int      // see [trigger.EnvironmentSize]
 }
 
 // Trigger is a recurring rule or schedule.

@@ -145,16 +145,22 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 }
 
 func scheduleTrigger(s *scheduler.GetScheduleOutput) Trigger {
-	now := time.Now()
 	t := Trigger{
 		Source: trigger.Source{ARN: aws.ToString(s.Arn), Input: aws.ToString(s.Target.Input)}, target: aws.ToString(s.Target.Arn),
 		Schedule: aws.ToString(s.ScheduleExpression), TimeZone: aws.ToString(s.ScheduleExpressionTimezone),
-		Disabled: s.State == types.ScheduleStateDisabled || aws.ToTime(s.StartDate).After(now) || s.EndDate != nil && s.EndDate.Before(now),
+		OutsideDates: OutsideDates(s, time.Now()), Ends: aws.ToTime(s.EndDate),
 	}
+	t.Disabled = t.OutsideDates || s.State == types.ScheduleStateDisabled
 	if w := s.FlexibleTimeWindow; w != nil {
 		t.Window = time.Duration(aws.ToInt32(w.MaximumWindowInMinutes)) * time.Minute
 	}
 	return t
+}
+
+// OutsideDates reports whether a schedule is enabled, but before its start date or after its end date.
+func OutsideDates(s *scheduler.GetScheduleOutput, now time.Time) bool {
+	ended := s.EndDate != nil && s.EndDate.Before(now)
+	return s.State != types.ScheduleStateDisabled && (ended || aws.ToTime(s.StartDate).After(now))
 }
 
 // isKeyError reports whether a request failed because KMS denied access to a key. It checks

@@ -110,6 +110,9 @@ func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 		if qualifier != "" {
 			fn = f.readQualified(ctx, t.function, qualifier)
 		}
+		if fn != nil && fn != t.function && !fn.Adopted {
+			t.noteUnlocked(fn)
+		}
 		if fn == nil || !f.selects(fn) {
 			continue
 		}
@@ -118,7 +121,7 @@ func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 		slices.SortFunc(schedules, func(a, b Trigger) int { return cmp.Compare(a.ARN, b.ARN) })
 		for _, trigger := range slices.Concat(t.rules[qualifier], schedules) {
 			if trigger.encrypted {
-				fn.encrypted = true
+				fn.encrypted = append(fn.encrypted, trigger.Name())
 				fn.warn("schedule", "cannot read "+trigger.Name()+", so commands and alerts ignore it: allow kms:Decrypt on its key")
 			} else {
 				fn.Triggers = append(fn.Triggers, trigger)

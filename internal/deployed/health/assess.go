@@ -78,10 +78,7 @@ type Report struct {
 // For a job with After, also call [Report.WithUpstream].
 func Assess(j Job, lock control.State, watched history.Watched, delivered, now time.Time) Report {
 	lock, j.Deployed = Lock(j, lock, now), Deployed(j, watched)
-	off, turnedOff := "", j.Found != nil && TurnedOff(j, watched)
-	if !j.Disabled && j.Found == nil { // discovery has just read the trigger, so it knows better
-		off, j.Disabled = watched.Trigger, watched.Trigger != ""
-	}
+	j, off, turnedOff := offState(j, lock, watched, now)
 	if watched.Rhythm != "" {
 		watched = Watched(j, watched, lock, now) // the observer may not have seen the latest change yet
 	} else if p := lock.Paused; p != nil && p.Until.After(watched.Since) {
@@ -89,7 +86,7 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	}
 	r := Report{
 		Lock: lock, Phase: Phase(lock, now), Done: lock.Tick, NextAttempt: NextAttempt(lock, now), Since: watched.Since,
-		Paused: lock.Rests && lock.Paused != nil, Disabled: j.Disabled, Off: off, turnedOff: turnedOff || off != "",
+		Paused: lock.Rests && lock.Paused != nil, Disabled: j.Disabled, Off: off, turnedOff: turnedOff,
 		watched: watched, delivered: delivered, at: now, job: j, changed: watched.Changed, times: dueTimes(j, cmp.Or(delivered, lock.Tick, watched.Since)),
 	}
 	_, r.Partitions = units(lock, now)
@@ -161,8 +158,8 @@ func missed(j Job, done time.Time, watched history.Watched, delivered, now time.
 	if j.NeedsDelivered() && !delivered.Before(watched.Changed) { // an earlier schedule had another phase
 		w.Delivered = delivered
 	}
-	if w.Overdue(now) {
-		late = w.Awaited()
+	if awaited := w.Awaited(); w.Overdue(now) && untilEnd(j, awaited).Equal(awaited) {
+		late = awaited
 	}
 	return late, w.Missed(now)
 }

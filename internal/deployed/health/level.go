@@ -60,7 +60,7 @@ func (r Report) Level() Level {
 		return Retrying
 	case r.Phase == phase.Stopped:
 		return Stopped
-	case r.Disabled:
+	case r.Disabled, r.job.OutsideDates:
 		return Off
 	}
 	return Healthy

@@ -36,5 +36,6 @@ func (r Report) withObstacle(watched history.Watched) Report {
 // TurnedOff reports whether discovery has found a job's trigger disabled that it saw enabled before.
 // Discovery cannot tell a deployment from a manual change.
 func TurnedOff(j Job, watched history.Watched) bool {
-	return j.Disabled && (watched.Trigger != "" || watched.Rhythm != "" && watched.Rhythm != overdue.Disabled)
+	wasOn := watched.Rhythm != "" && watched.Rhythm != overdue.Disabled
+	return j.Disabled && !j.OutsideDates && (wasOn || watched.Trigger != "")
 }

@@ -1,9 +1,11 @@
 package observer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -40,42 +42,74 @@ func (m Messages) router() *router { return m.events }
 
 func (Messages) onEvent(context.Context, *Observer, events.Detail) {}
 
-func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
-	count, functions := map[alert.State]int{}, map[string]bool{}
-	var changed, storeOnly []alert.Record
-	var updates []alert.Update
-	for _, p := range c.polled {
-		before := c.known[p.job.Spec.Name]
-		r := before
-		r.Job, p.TriggerName, p.Incomplete = p.job.Entry(), p.job.Trigger.Name(), p.err != nil
-		r = r.Next(p.Observation, p.at)
-		// An open alert has an older cause, so it must not hide that the job can no longer run.
-		blocked := before.Job.Problem == "" && p.job.Problem != "" && !p.Paused && r.State == before.State && (r.State == alert.Failing || r.State == alert.Overdue)
-		if blocked {
-			r.Reason = p.job.Problem
-		}
-		if blocked || r.NeedsAlert(before) {
-			changed = append(changed, r)
-		} else if r != before {
-			storeOnly = append(storeOnly, r)
-		}
-		updates = append(updates, alert.Update{Before: before, After: r, Alerts: blocked || r.NeedsAlert(before), Observation: p.Observation, At: p.at})
-		count[r.State]++
-		functions[discovery.FunctionName(r.Name())] = true
+// changes is what a check has found out about its jobs' records.
+type changes struct {
+	updates   []alert.Update // of incidents
+	publish   []alert.Record
+	storeOnly []alert.Record
+}
+
+func (ch *changes) add(u alert.Update) {
+	ch.updates = append(ch.updates, u)
+	if u.Alerts {
+		ch.publish = append(ch.publish, u.After)
+	} else if u.After != u.Before {
+		ch.storeOnly = append(ch.storeOnly, u.After)
 	}
-	for _, r := range c.gone {
-		r, lock := o.disappear(ctx, c, r)
+}
+
+// update returns the next record of a polled job.
+func (c *check) update(p polledJob) alert.Update {
+	before := c.known[p.job.Spec.Name]
+	p.TriggerName = p.job.Trigger.Name()
+	p.Incomplete = p.err != nil
+	r := before.WithJob(p.job, c.began).Next(p.Observation, p.at)
+	// An open alert has an older cause, so it must not hide that the job can no longer run.
+	newlyBlocked := before.Job.Problem == "" && p.job.Problem != "" && !p.Paused
+	staysOpen := r.State == before.State && (r.State == alert.Failing || r.State == alert.Overdue)
+	alerts := r.NeedsAlert(before)
+	if newlyBlocked && staysOpen {
+		r.Reason = p.job.Problem
+		alerts = true
+	}
+	return alert.Update{Before: before, After: r, Alerts: alerts, Observation: p.Observation, At: p.at}
+}
+
+func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
+	functions := map[string]bool{}
+	for _, p := range c.polled {
+		if c.full || c.known[p.job.Spec.Name].LostAt == 0 { // only a full check can tell that a trigger is back
+			ch.add(c.update(p))
+		}
+		functions[discovery.FunctionName(p.job.Name())] = true
+	}
+	byName := func(a, b lostJob) int { return cmp.Compare(a.record.Name(), b.record.Name()) }
+	for _, l := range slices.SortedFunc(maps.Values(c.lost), byName) {
+		r := l.record.Lose(l.Loss)
+		ch.add(alert.Update{Before: l.record, After: r, Alerts: r.NeedsAlert(l.record), At: time.Now()})
+	}
+	for _, before := range c.gone {
+		r, lock := o.disappear(ctx, c, before)
 		if lock.Chain == nil && r.Job.Schedule == "" && functions[r.Name()] {
 			// The function still exists and now has its first trigger. The trigger's job replaces
 			// this record, so no alert is needed.
-			storeOnly = append(storeOnly, r)
+			ch.storeOnly = append(ch.storeOnly, r)
 		} else {
-			changed = append(changed, r)
-			updates = append(updates, alert.Update{Before: c.known[r.Job.Name], After: r, Alerts: true, At: time.Now()})
+			ch.add(alert.Update{Before: before, After: r, Alerts: true, At: time.Now()})
 		}
 	}
-	m.events.queue(ctx, c, updates)
+	return ch
+}
+
+func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
+	ch := o.findChanges(ctx, c)
+	count := map[alert.State]int{}
+	for _, u := range ch.updates {
+		count[u.After.State]++
+	}
 	counts := []slog.Attr{slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
+	reopened := m.events.queue(ctx, c, ch.updates)
+	changed, storeOnly := ch.publish, append(ch.storeOnly, reopened...)
 	if len(changed)+len(storeOnly) == 0 {
 		return counts, nil
 	}

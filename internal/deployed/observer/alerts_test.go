@@ -204,7 +204,8 @@ func TestFirstTriggerIsNotADisappearance(t *testing.T) {
 		a.Rule("daily", "rate(1 day)", "report", "")
 		m.poll(overdue.Every)
 		delete(a.Rules, "daily")
-		m.poll(overdue.Every, "report disappeared")
+		m.poll(overdue.Every)
+		m.poll(overdue.Every, "report is disabled")
 	})
 }
 
@@ -268,7 +269,7 @@ func TestTriggerThatBypassesLockIsNamed(t *testing.T) {
 		m.poll(0)
 		a.Adopted("tenants")
 		m.poll(overdue.Every, "tenants#rule/North bypasses the lock", "tenants#rule/South bypasses the lock")
-		if text := a.Messages[0].Text; !strings.HasSuffix(text, " scan tenants\n") {
+		if text := a.Messages[0].Text; !strings.Contains(text, " scan tenants\n") {
 			w.Error(text)
 		}
 		m.poll(overdue.Every)

@@ -45,7 +45,7 @@ func (o *Observer) split(ctx context.Context, j catalog.Job, err error) (own str
 // reportFailures reports the jobs that were healthy until the observer tried to continue them. The
 // failures argument has a text or "" for each polled job.
 func (o *Observer) reportFailures(ctx context.Context, c *check, failures []string) (err error) {
-	late := &check{Listing: c.Listing, full: c.full, long: c.long}
+	late := &check{Listing: c.Listing, full: c.full, began: c.began, long: c.long}
 	for i, p := range c.polled {
 		if failures[i] != "" {
 			o.share(ctx, p.job, p.Lock, failures[i])

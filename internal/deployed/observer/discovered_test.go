@@ -138,7 +138,7 @@ func TestUndeliveredTickNeedsEnabledTrigger(t *testing.T) {
 	}{
 		"enabled":    {func(*accounttest.Account) {}, nil, exportPages},
 		"disabled":   {func(a *accounttest.Account) { a.Rules["hourly"]["State"] = "DISABLED" }, []string{"export is disabled"}, 0},
-		"removed":    {func(a *accounttest.Account) { delete(a.Rules, "hourly") }, []string{"export disappeared"}, 0},
+		"removed":    {func(a *accounttest.Account) { delete(a.Rules, "hourly") }, nil, 0}, // the alert needs a second check,
 		"unreadable": {func(a *accounttest.Account) { a.Deny = "ListRules" }, nil, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

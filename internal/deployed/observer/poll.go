@@ -44,8 +44,10 @@ func (l Listing) unread(name string) bool { return l.missed != nil && l.missed(n
 type check struct {
 	Listing
 	full   bool
+	began  time.Time
 	known  map[string]alert.Record // the last reported states; nil if they cannot be read
 	gone   []alert.Record          // the known jobs that no longer exist
+	lost   map[string]lostJob      // by lock name
 	polled []polledJob
 	long   func() (map[string]catalog.Job, error) // calls [Jobs.Long] at most once
 }
@@ -102,11 +104,12 @@ type polledJob struct {
 }
 
 func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, error) {
+	began := time.Now()
 	listing, err := o.Jobs.List(ctx, in)
 	var long map[string]catalog.Job
 	var longErr error
 	once := wait.NewOnce()
-	return &check{Listing: listing, long: func() (map[string]catalog.Job, error) {
+	return &check{Listing: listing, began: began, long: func() (map[string]catalog.Job, error) {
 		once.Do(func() { long, longErr = o.Jobs.Long(ctx) })
 		return long, longErr
 	}}, err
@@ -118,6 +121,7 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 	c, listErr := o.startCheck(ctx, in)
 	known, loadErr := o.Alerts.Load(ctx)
 	c.full, c.known = true, known
+	lostErr := o.findLost(ctx, c)
 	c.addMissing()
 	c.polled = wait.Each(c.Jobs, concurrentChecks, func(_ int, j catalog.Job) polledJob { return o.checkJob(ctx, c, j) })
 	addUpstream(c.polled)
@@ -127,21 +131,25 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 		}
 	}
 	counts, err := o.act(ctx, c)
-	if err = errors.Join(err, listErr, loadErr); err == nil && !c.behind {
+	err = errors.Join(err, listErr, loadErr, lostErr, o.shareLost(ctx, c))
+	if err == nil && !c.behind {
 		o.Logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", append([]slog.Attr{slog.Int("jobs", len(c.polled))}, counts...)...)
 	}
 	return err
 }
 
-// addMissing adds each known job that the listing may have missed. Any other unlisted job is gone.
+// addMissing adds each known job that the listing may have missed. Any other unlisted job is lost or gone.
 func (c *check) addMissing() {
 	missing := maps.Clone(c.known)
 	for _, j := range c.Jobs {
 		delete(missing, j.Spec.Name)
 	}
+	for lock := range c.lost {
+		delete(missing, lock)
+	}
 	for _, r := range slices.SortedFunc(maps.Values(missing), func(a, b alert.Record) int { return cmp.Compare(a.Name(), b.Name()) }) {
 		if j, _ := catalog.FromEntry(r.Job); c.unread(r.Name()) {
-			c.Jobs = append(c.Jobs, j)
+			c.Jobs = append(c.Jobs, r.WithDates(j))
 		} else {
 			c.gone = append(c.gone, r)
 		}
@@ -209,7 +217,9 @@ func (o *Observer) act(ctx context.Context, c *check) (counts []slog.Attr, alert
 // checkJob reads a job's state. Unless the check is full, it stores nothing and skips a job without
 // an unfinished tick.
 func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polledJob {
+	j = c.schedules[j.Spec.Name].withDates(j)
 	p := polledJob{job: j, schedule: c.schedules[j.Spec.Name], at: time.Now()}
+	p.OutsideDates = j.OutsideDates
 	lock, err := o.controls.Look(ctx, j.Spec.Name)
 	if err != nil && isOutage(err) {
 		p.err = err
@@ -221,7 +231,7 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	p.Lock, j = lock, j.WithLockError(err)
 	var watched history.Watched
 	if j.Spec.Schedule != "" || j.Spec.After != "" { // a discovered function may have no known trigger
-		watched, p.err = o.watch(ctx, p, c.full)
+		watched, p.err = o.watch(ctx, c, &p)
 	}
 	j.Disabled = j.Disabled || p.err != nil // without the monitoring state, no tick counts as missed
 	var delivered time.Time
@@ -229,6 +239,9 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
 	p.Report, p.Trigger, p.assessed = health.Assess(j, lock, watched, delivered, p.at), watched.Trigger, true
+	if p.Trigger == health.TriggerIdle {
+		p.Trigger = ""
+	}
 	denial := o.denial(ctx, c, p)
 	if found := withFindings(watched, j, lock, denial); p.err == nil && found != watched {
 		o.share(ctx, j, lock, denial)
@@ -238,20 +251,6 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		p.Undelivered = time.Time{}
 	}
 	return o.withLostWork(ctx, c, p, watched)
-}
-
-// watch returns a job's monitoring state. In a full check, it updates that state first.
-func (o *Observer) watch(ctx context.Context, p polledJob, full bool) (history.Watched, error) {
-	if !full {
-		return o.History.Watched(ctx, p.job.Spec.Name)
-	}
-	return o.History.UpdateWatched(ctx, p.job.Spec.Name, func(stored history.Watched) history.Watched {
-		j, off := p.job, triggerOff(p, stored)
-		j.Disabled = j.Disabled || off != ""
-		w := health.Watched(j, stored, p.Lock, p.at)
-		w.Trigger, w.Frequent = off, isFrequent(j.Spec, p.at)
-		return w
-	})
 }
 
 // logJob logs a paused or overdue job. In a stack with per-job alarms, the line "job overdue" raises

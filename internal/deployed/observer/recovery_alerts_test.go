@@ -104,16 +104,21 @@ func TestRejectedManualRunRaisesNoAlert(t *testing.T) {
 	})
 }
 
-// The job fails for 15 minutes of every 30.
+// The job fails at the end of every 30 minutes. Without FinishWithin, that takes two ticks, because the
+// next tick would cover a single failure before its alert.
 func TestFlappingJobDoesNotFloodTopic(t *testing.T) {
 	const end = 4 * time.Hour
-	flaps := func(context.Context, int) error {
-		if now := elapsed(); now < end && now%(30*time.Minute) >= 15*time.Minute {
-			return errDown
-		}
-		return nil
-	}
 	for name, within := range map[string]time.Duration{"without FinishWithin": 0, "with FinishWithin": 20 * time.Minute} {
+		failsFrom := 15 * time.Minute
+		if within == 0 {
+			failsFrom = 10 * time.Minute
+		}
+		flaps := func(context.Context, int) error {
+			if now := elapsed(); now < end && now%(30*time.Minute) >= failsFrom {
+				return errDown
+			}
+			return nil
+		}
 		t.Run(name, func(t *testing.T) {
 			inStack(t, function{spec: job.Spec{Schedule: "rate(10 minutes)", FinishWithin: within}, work: paged(1, time.Second, flaps)}, func(s *stack) {
 				until(end + 80*time.Minute)

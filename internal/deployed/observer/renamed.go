@@ -17,15 +17,13 @@ import (
 // disappear returns the alert about a job that no longer exists, and the job's lock. The lock is zero
 // if it cannot be read. The alert explains how to keep the job's progress, in case it was renamed.
 func (o *Observer) disappear(ctx context.Context, c *check, r alert.Record) (alert.Record, control.State) {
-	bypassing, bypassed := discovery.Bypassing(c.functions, r.Name(), r.Job.Name)
-	r = r.Disappear(bypassing.Name())
+	r = r.Disappear()
 	old, _ := catalog.FromEntry(r.Job) // the schedule is not needed
 	lock, _ := o.controls.Look(ctx, r.Job.Name)
-	if lock = health.Lock(old, lock, time.Now()); lock.Chain != nil {
-		r.Reason += "; tick " + lock.Chain.Tick.UTC().Format(time.RFC3339) + " is unfinished, and continues only if you restore the trigger and its input, or copy the progress"
-	}
+	lock = health.Lock(old, lock, time.Now())
+	r.Reason += unfinishedTick(lock)
 	switch next, found := c.successor(r); {
-	case bypassed || lock.Tick.IsZero():
+	case lock.Tick.IsZero():
 	case found && next.job.CatchesUp():
 		r = r.WithMove(health.MoveProgress(next.job.Name(), next.Lock, lock, next.at))
 		o.noteReplaced(ctx, next.job.Spec.Name, r.Job.Name)
@@ -33,6 +31,14 @@ func (o *Observer) disappear(ctx context.Context, c *check, r alert.Record) (ale
 		r = r.WithMove(health.MoveProgress("NEW_JOB", control.State{}, lock, time.Now()))
 	}
 	return r, lock
+}
+
+// unfinishedTick returns a clause about the unfinished tick of a job without a trigger, or "".
+func unfinishedTick(lock control.State) string {
+	if lock.Chain == nil {
+		return ""
+	}
+	return "; tick " + lock.Chain.Tick.UTC().Format(time.RFC3339) + " is unfinished, and continues only if you restore the trigger and its input, or copy the progress"
 }
 
 // successor returns the only new job that has the function of a removed job, or else its schedule.

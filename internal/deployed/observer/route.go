@@ -73,16 +73,18 @@ func (r *router) origin(ctx context.Context) alert.Origin {
 }
 
 // queue stores the events for a check's updates. It only logs an error, because SNS messages must
-// follow, and because the next check opens or resolves the incidents that this check missed.
-func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) {
+// follow, and because the next check opens or resolves the incidents that this check missed. It returns
+// the records that open incidents lack; see [check.abandoned].
+func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (reopened []alert.Record) {
 	if r == nil {
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	incidents, loadErr := r.incidents.Load(ctx) // without them, each write needs a second attempt
 	origin := r.origin(ctx)
-	updates = slices.DeleteFunc(append(updates, c.abandoned(incidents)...), func(u alert.Update) bool {
+	resolved, reopened := c.abandoned(incidents)
+	updates = slices.DeleteFunc(append(updates, resolved...), func(u alert.Update) bool {
 		_, changed := origin.Apply(incidents[u.After.Job.Name], u)
 		return !changed
 	})
@@ -94,13 +96,14 @@ func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) {
 	if err := cmp.Or(append(saved, loadErr)...); err != nil {
 		r.logger.LogAttrs(ctx, slog.LevelWarn, "alert events not queued", slog.String("error", err.Error()))
 	}
+	return reopened
 }
 
-// abandoned returns updates that resolve the open incidents of jobs that have neither a listing nor a
-// record. An example is a trigger that bypassed the lock and was then deleted.
-func (c *check) abandoned(incidents map[string]alert.Incident) (updates []alert.Update) {
+// abandoned handles the open incidents of jobs that have neither a listing nor a record. If the job's
+// trigger still bypasses the lock, it returns a record for the job. Otherwise it resolves the incident.
+func (c *check) abandoned(incidents map[string]alert.Incident) (resolved []alert.Update, reopened []alert.Record) {
 	if !c.full {
-		return nil
+		return nil, nil
 	}
 	unlisted := maps.Clone(incidents)
 	for _, j := range c.Jobs {
@@ -110,11 +113,13 @@ func (c *check) abandoned(incidents map[string]alert.Incident) (updates []alert.
 		if _, known := c.known[lock]; known || !in.Open || c.unread(in.Record.Name()) {
 			continue
 		}
-		if _, bypassed := discovery.Bypassing(c.functions, in.Record.Name(), lock); !bypassed {
-			updates = append(updates, alert.Update{Before: in.Record, After: in.Record.Disappear(""), Alerts: true, At: time.Now()})
+		if _, bypassed := discovery.Bypassing(c.functions, in.Record.Name(), lock); bypassed {
+			reopened = append(reopened, in.Reopen())
+		} else {
+			resolved = append(resolved, alert.Update{Before: in.Record, After: in.Record.Disappear(), Alerts: true, At: time.Now()})
 		}
 	}
-	return updates
+	return resolved, reopened
 }
 
 // function returns the name of a job's function, or "" if it is unknown.

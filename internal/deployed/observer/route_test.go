@@ -235,7 +235,7 @@ func TestBypassedLockIsIncidentUntilFixedOrRemoved(t *testing.T) {
 		r.check("trigger fixed bypassed", "trigger removed bypassed")
 		r.check()
 		r.account.Adopted("fixed", `SOLOTICK_INPUTS=["x"]`)
-		delete(r.account.Rules, "removed")
+		delete(r.account.Functions, "removed")
 		for lock := range locks {
 			r.run(job.Spec{Name: lock}, time.Time{}, nil)
 		}

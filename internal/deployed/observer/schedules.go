@@ -13,7 +13,9 @@ import (
 
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 )
@@ -33,6 +35,9 @@ type scheduleState struct {
 	read  bool
 	off   string // history.TriggerDisabled, history.TriggerRemoved or empty
 	fires bool   // the schedule is enabled and has the deployed expression
+
+	outsideDates bool      // the schedule is enabled, but does not fire now
+	ends         time.Time // its end date, or zero
 
 	function string // the ARN of the schedule's target
 }
@@ -67,7 +72,10 @@ func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, 
 		return scheduleState{}, err
 	}
 	now, function := time.Now(), aws.ToString(cmp.Or(s.Target, &types.Target{}).Arn)
-	if s.State == types.ScheduleStateEnabled && !aws.ToTime(s.StartDate).After(now) && (s.EndDate == nil || s.EndDate.After(now)) {
+	if discovery.OutsideDates(s, now) {
+		return scheduleState{read: true, outsideDates: true, ends: aws.ToTime(s.EndDate), function: function}, nil
+	}
+	if s.State == types.ScheduleStateEnabled {
 		sameZone := cmp.Or(aws.ToString(s.ScheduleExpressionTimezone), "UTC") == cmp.Or(j.TimeZone, "UTC")
 		return scheduleState{read: true, fires: sameZone && aws.ToString(s.ScheduleExpression) == j.Schedule, function: function}, nil
 	}
@@ -77,13 +85,37 @@ func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, 
 	return scheduleState{read: true, off: history.TriggerDisabled, function: function}, nil
 }
 
+// withDates adds what the check has read about the dates of a stack's schedule.
+func (s scheduleState) withDates(j catalog.Job) catalog.Job {
+	if s.outsideDates {
+		j.OutsideDates = true
+		j.Ends = s.ends
+	}
+	return j
+}
+
 // triggerOff returns the next value of [history.Watched.Trigger] for a job.
 func triggerOff(p polledJob, stored history.Watched) string {
-	switch discovered := p.job.Origin == catalog.Installation; {
-	case discovered && health.TurnedOff(p.job, stored):
+	if p.job.Origin != catalog.Installation {
+		return stackTriggerOff(p, stored)
+	}
+	if p.Closure == nil && health.TurnedOff(p.job, stored) {
 		return history.TriggerDisabled
-	case discovered, p.job.Disabled:
+	}
+	return ""
+}
+
+func stackTriggerOff(p polledJob, stored history.Watched) string {
+	staysClosed := p.schedule.off != "" && stored.Trigger == health.TriggerIdle
+	switch {
+	case p.job.Disabled:
 		return ""
+	case p.Closure != nil, staysClosed:
+		return health.TriggerIdle
+	case health.AwaitsLastTick(p.job, p.Lock, stored, p.at):
+		return ""
+	case p.job.OutsideDates:
+		return health.TriggerIdle
 	case p.schedule.read:
 		return p.schedule.off
 	case p.Lock.Tick.After(stored.Changed): // the schedule is unreadable, but the job runs again
@@ -91,4 +123,54 @@ func triggerOff(p polledJob, stored history.Watched) string {
 	default:
 		return stored.Trigger
 	}
+}
+
+// watch returns a job's monitoring state. In a full check, it updates that state first, and sets the
+// job's Closure.
+func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.Watched, error) {
+	name := p.job.Spec.Name
+	if !c.full {
+		return o.History.Watched(ctx, name)
+	}
+	var closure *health.Closure
+	if p.job.Disabled || p.job.OutsideDates || p.schedule.off != "" {
+		var err error
+		if closure, err = o.triggerClosure(ctx, name); err != nil {
+			return history.Watched{}, err
+		}
+	}
+	return o.History.UpdateWatched(ctx, name, func(stored history.Watched) history.Watched {
+		offSince := p.at
+		if stored.Rhythm == overdue.Disabled {
+			offSince = stored.Changed
+		}
+		p.Closure = newClosure(closure, c.known[name], offSince)
+		j, off := p.job, triggerOff(*p, stored)
+		j.Disabled = j.Disabled || off != ""
+		if p.Closure == nil && health.AwaitsLastTick(j, p.Lock, stored, p.at) {
+			j.Disabled = false
+		}
+		w := health.Watched(j, stored, p.Lock, p.at)
+		w.Trigger = off
+		w.Frequent = isFrequent(j.Spec, p.at)
+		return w
+	})
+}
+
+// triggerClosure returns the latest closure of the incident of a job's trigger, or nil.
+func (o *Observer) triggerClosure(ctx context.Context, lock string) (*health.Closure, error) {
+	closures, err := o.Records.Closures(ctx, lock)
+	if c, found := closures.Trigger(); found {
+		return &c, err
+	}
+	return nil, err
+}
+
+// newClosure returns nil if a closure was applied before, or belongs to an earlier time in which the
+// trigger was off. An operator can close the incident shortly before a check finds the trigger off.
+func newClosure(c *health.Closure, r alert.Record, offSince time.Time) *health.Closure {
+	if c == nil || c.At.UnixMilli() <= r.Closed || offSince.Sub(c.At) > 2*overdue.Every {
+		return nil
+	}
+	return c
 }

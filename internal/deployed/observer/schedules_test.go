@@ -19,7 +19,7 @@ func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
 		"enabled":      {func(*longStack) {}, true, false},
 		"disabled":     {func(s *longStack) { s.schedule["State"] = "DISABLED" }, false, true},
 		"removed":      {func(s *longStack) { s.cloud.Fail("GetSchedule", "ResourceNotFoundException") }, false, true},
-		"ended":        {func(s *longStack) { s.schedule["EndDate"] = time.Now().Unix() }, false, true},
+		"ended":        {func(s *longStack) { s.schedule["EndDate"] = time.Now().Unix() }, false, false},
 		"rescheduled":  {func(s *longStack) { s.schedule["ScheduleExpression"] = "rate(365 days)" }, false, false},
 		"access error": {func(s *longStack) { s.cloud.Deny = "GetSchedule" }, false, false},
 	} {

@@ -113,6 +113,22 @@ func Get[T any](ctx context.Context, t Table, key string) (value T, _ error) {
 	return value, err
 }
 
+// Read is like [Get], for the commands. It needs dynamodb:GetItem instead of dynamodb:Query.
+func Read[T any](ctx context.Context, t Table, key string) (value T, _ error) {
+	err := t.send(ctx, func(ctx context.Context) error {
+		out, err := t.Client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &t.Name, Key: t.Key(key, single)})
+		if err != nil {
+			return err
+		}
+		var decoded T
+		if text, _ := attribute.Text(out.Item[single]); json.Unmarshal([]byte(text), &decoded) == nil {
+			value = decoded
+		}
+		return nil
+	})
+	return value, err
+}
+
 // TakeTurn reserves an item until some time, if the previous turn ends by the time after. It reports
 // false if another instance has the turn. To move the end of a turn, pass that end as after.
 func (t Table) TakeTurn(ctx context.Context, partition, sort string, after, until time.Time) (bool, error) {

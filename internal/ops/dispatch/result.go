@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"

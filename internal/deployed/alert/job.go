@@ -1,0 +1,63 @@
+package alert
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/catalog"
+)
+
+// WithJob stores the job's current settings and trigger. Call it before [Record.Next]. All jobs of a
+// check must have the same time.
+func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
+	known := r.Job.Name != ""
+	if j.HasTrigger() && j.Label != "" && !r.HadTrigger() {
+		r.Seen = checked.UnixMilli()
+	}
+	if j.Found != nil {
+		r.Trigger = j.Trigger.Name()
+		r.Ends = max(j.Ends.UnixMilli(), 0)
+	}
+	if j.OutsideDates && (!known || r.Job.Disabled) && r.OutsideSince == 0 {
+		r.OutsideSince = notRunning
+	}
+	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 { // the record is from an earlier release
+		r.Blocked = max(r.Cause, 1)
+	}
+	r.LostAt = 0
+	r.Job = j.Entry()
+	return r
+}
+
+// HadTrigger reports whether a rule, a schedule or an upstream job started the job at its last check.
+func (r Record) HadTrigger() bool { return r.Job.Schedule != "" || r.Trigger != "" }
+
+// notRunning is the value of [Record.OutsideSince] if no notice is needed, or if it was sent.
+const notRunning = -1
+
+// withDates adds one notice if a running job's schedule is outside its dates at two checks. One check
+// is not enough, because each update of a schedule with a start date must move that date ahead.
+func (r Record) withDates(o Observation, before Record, now time.Time) Record {
+	switch {
+	case !o.Full || o.Incomplete:
+	case !o.OutsideDates:
+		r.OutsideSince = 0
+	case r.OutsideSince == 0:
+		r.OutsideSince = now.UnixMilli()
+	case r.OutsideSince == notRunning, o.Paused, r.NeedsAlert(before):
+	case now.Sub(time.UnixMilli(r.OutsideSince)) >= NextCheck:
+		r.OutsideSince = notRunning
+		r.subject = off
+	}
+	return r
+}
+
+const outsideDates = "its schedule is outside its start and end dates, so no new tick starts"
+
+// WithDates adds the stored dates of a schedule to a job that discovery could not read.
+func (r Record) WithDates(j catalog.Job) catalog.Job {
+	j.OutsideDates = j.Disabled && r.OutsideSince != 0
+	if r.Ends != 0 {
+		j.Ends = time.UnixMilli(r.Ends)
+	}
+	return j
+}

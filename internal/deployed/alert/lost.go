@@ -1,0 +1,63 @@
+package alert
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// NextCheck is the shortest time from a full check to the next scheduled one. A rule that waits for a
+// second check measures time, because Lambda can repeat a check within minutes.
+const NextCheck = overdue.Every - 2*time.Minute
+
+// Loss is the result of a check for a job that has lost its trigger or its lock.
+type Loss struct {
+	Reason   string
+	Bypassed bool      // the trigger still invokes the function
+	Since    time.Time // the first check that found the loss
+	// Confirmed is false while a deployment may still restore or replace the trigger.
+	Confirmed bool
+	// Remains reports that the lock is still a job, because its name does not depend on the trigger.
+	Remains bool
+	Lock    control.State
+	Closure *health.Closure // see [Observation.Closure]
+}
+
+// Lose is like [Record.Next], for a lost job. The record keeps the job's last settings.
+func (r Record) Lose(l Loss) Record {
+	r.LostAt = l.Since.UnixMilli()
+	state := Disabled
+	if l.Bypassed {
+		state = Bypassed
+	}
+	switch {
+	case !l.Confirmed:
+	case l.Closure != nil:
+		r = r.closeTrigger(*l.Closure)
+		r.Job.Disabled = true // the next check must not find the loss again
+		if !l.Remains {
+			r.State = Disappeared
+		}
+	case r.State != state:
+		r = r.withEvidence(Observation{Report: health.Report{Lock: l.Lock}}, state).enter(state, l.Reason)
+	}
+	return r
+}
+
+// Reopen returns the record of a bypass for which an earlier release has stored only the incident.
+func (in Incident) Reopen() Record {
+	r := in.Record.enter(Bypassed, in.Record.Reason)
+	r.LostAt = in.Changed
+	return r
+}
+
+// describeClosing returns a paragraph with the command that closes the incident of a trigger.
+func (t Topic) describeClosing(r Record, escape func(string) string) string {
+	if subject, _ := r.Change(); subject != Disabled && subject != Bypassed {
+		return ""
+	}
+	step := health.Step{Text: "If this is intended, close the incident:", Args: []string{"progress", r.Name(), "--close", "--reason", "intended"}}
+	return "\n" + t.describeStep(step, escape)
+}

@@ -1,0 +1,59 @@
+package discovery
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/scheduler/types"
+
+	"github.com/solotick/solotick/internal/deployed/trigger"
+)
+
+// unlockedTrigger is an enabled trigger of an alias or version that lacks solotick.
+type unlockedTrigger struct{ name, target string }
+
+// noteUnlocked records the enabled triggers of an alias or version without solotick. A search does not
+// return such an alias, and does not read its schedules.
+func (t *targeted) noteUnlocked(alias *Function) {
+	add := func(source trigger.Source) {
+		t.function.unlocked = append(t.function.unlocked, unlockedTrigger{name: source.Name(), target: alias.Target()})
+	}
+	for _, rule := range t.rules[alias.Qualifier] {
+		if !rule.Disabled {
+			add(rule.Source)
+		}
+	}
+	for _, s := range t.schedules[alias.Qualifier] {
+		if s.State != types.ScheduleStateDisabled {
+			add(trigger.Source{ARN: aws.ToString(s.Arn)})
+		}
+	}
+}
+
+// Loss explains a job that no longer has a trigger, given its last Name and the name of its last
+// trigger. An empty trigger name matches any trigger.
+//
+// The reason is empty unless the job's function still has solotick. It is also empty if the trigger
+// cannot be read, or if it now takes another lock. Bypassed reports that the trigger invokes a version
+// without solotick.
+func Loss(functions []*Function, name, triggerName string) (reason string, bypassed bool) {
+	matches := func(other string) bool { return triggerName == "" || other == triggerName }
+	takesLock := func(f *Function, t Trigger) bool {
+		event, _ := f.Config.Predict(t.Source)
+		return t.Name() == triggerName && !t.Disabled && event.Guarantee != trigger.Unlocked
+	}
+	for _, f := range functions {
+		if f.Name != FunctionName(name) || !f.Adopted {
+			continue
+		}
+		if i := slices.IndexFunc(f.unlocked, func(t unlockedTrigger) bool { return matches(t.name) }); i >= 0 {
+			return f.unlocked[i].name + " invokes " + f.unlocked[i].target + ", which lacks solotick, so runs can overlap and ignore a pause", true
+		}
+		if slices.ContainsFunc(f.encrypted, matches) || slices.ContainsFunc(f.Triggers, func(t Trigger) bool { return takesLock(f, t) }) {
+			return "", false
+		}
+		reason = cmp.Or(triggerName, "its trigger") + " was deleted or no longer starts the job, so no new tick starts"
+	}
+	return reason, false
+}

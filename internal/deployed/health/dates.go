@@ -1,0 +1,67 @@
+package health
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// TriggerIdle is the value of [history.Watched.Trigger] for a stack's schedule that is off without
+// being a problem: it is outside its dates, or an operator has closed its incident. An adopted function
+// needs no such value, because discovery shows that its trigger is off.
+const TriggerIdle = "idle"
+
+// AwaitsLastTick reports whether a job's schedule has ended, but its last ticks can still make the job
+// overdue. Until then, the schedule counts as enabled.
+func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time.Time) bool {
+	if !j.OutsideDates || j.Ends.IsZero() || now.Before(j.Ends) {
+		return false
+	}
+	j.Disabled = false
+	w, err := j.Entry().Watch()
+	if err != nil || watched.Rhythm != j.Entry().Fingerprint() {
+		return false
+	}
+	w.Since = watched.Since
+	w.Done = lock.Tick
+	if j.Tickless {
+		w.Done = LastRun(lock).Started
+	}
+	awaited := w.Awaited()
+	return !awaited.IsZero() && !awaited.After(j.Ends)
+}
+
+// untilEnd limits a time to the end date of a job's schedule.
+func untilEnd(j Job, t time.Time) time.Time {
+	if !j.Ends.IsZero() && j.Ends.Before(t) {
+		return j.Ends
+	}
+	return t
+}
+
+// Lost returns the job's [catalog.Job.Lost].
+func (r Report) Lost() string { return r.job.Lost }
+
+// offState returns the job with its final value of Disabled, and [Report.Off]. It also reports whether
+// the state of the trigger is a problem.
+func offState(j Job, lock control.State, watched history.Watched, now time.Time) (_ Job, off string, problem bool) {
+	switch {
+	case j.Bypassed:
+		return j, "bypassed", true
+	case j.Lost != "":
+		return j, history.TriggerRemoved, true
+	case AwaitsLastTick(j, lock, watched, now):
+		j.Disabled = false
+		return j, "", false
+	case j.Found != nil: // discovery has just read the trigger, so it knows better than the observer
+		return j, "", TurnedOff(j, watched)
+	case j.Disabled, watched.Trigger == "":
+		return j, "", false
+	}
+	j.Disabled = true
+	if watched.Trigger == TriggerIdle {
+		return j, "", false
+	}
+	return j, watched.Trigger, true
+}

@@ -1,0 +1,66 @@
+package health
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// retryDelay is Lambda's longest wait between two attempts, with a margin of a minute.
+const retryDelay = 3 * time.Minute
+
+// PendingRetry reports whether Lambda may still repair the job's failure, and returns the failed tick.
+// That is so if the previous tick completed, and a retry is due or running within the grace period.
+//
+// If the tick is zero, the lock cannot tell a retry from the next delivery. The caller must then limit
+// the wait.
+func (r Report) PendingRetry(now time.Time) (tick time.Time, pending bool) {
+	run := r.retriedRun(now)
+	switch {
+	case run == nil:
+		return time.Time{}, false
+	case run.Tick.IsZero() || r.times == nil:
+		return time.Time{}, true
+	}
+	return run.Tick, r.followsDone(run.Tick) && now.Before(run.Tick.Add(r.job.Takes))
+}
+
+// retriedRun returns the failed run if its retry may be due or running, and nil otherwise.
+func (r Report) retriedRun(now time.Time) *control.Record {
+	s := r.Lock
+	lambdaRetries := r.job.Problem == "" && r.job.Spec.FinishWithin == 0 && !s.Rests
+	run := new(r.failingRun())
+	if !lambdaRetries || run.Started.IsZero() {
+		return nil
+	}
+	due := now.Sub(later(run.Ended, s.Renewed)) < retryDelay
+	if due || Holder(s, now) == phase.Live {
+		return run
+	}
+	return nil
+}
+
+// followsDone reports whether a tick is the first that was due after the last completed tick or pause.
+func (r Report) followsDone(tick time.Time) bool {
+	if r.Done.IsZero() || !tick.After(r.Done) {
+		return false
+	}
+	t := timetableOf(r.job.Entry().Fingerprint(), r.job.HasRule()).from(tick)
+	first := t.Next(later(r.Done.Add(t.early()), r.Since))
+	second := t.Next(first)
+	return first.IsZero() || second.IsZero() || second.After(tick)
+}
+
+// AwaitsTick reports whether a tick is due that the job must complete, or else become overdue.
+func (r Report) AwaitsTick(now time.Time) bool {
+	w, err := r.job.Entry().Watch()
+	if err != nil || r.Disabled {
+		return false
+	}
+	w.Since = r.Since
+	w.Done = r.Done
+	w.Delivered = r.delivered
+	awaited := w.Awaited()
+	return !awaited.IsZero() && !awaited.After(now)
+}

@@ -1,0 +1,68 @@
+package operator
+
+import (
+	"context"
+	"slices"
+
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/ownitems"
+)
+
+// readLost returns the observer's list of lost jobs. It ignores errors, because `history` and `run` do
+// not need dynamodb:GetItem, and any other command reports them when it reads a lock.
+func (c *Client) readLost(ctx context.Context) []catalog.Lost {
+	t := c.Manifest.Table
+	items := ownitems.Table{Client: c.AWS.DynamoDB(), Name: t.Name, PartitionKey: t.PartitionKey, SortKey: t.SortKey}
+	lost, _ := ownitems.Read[[]catalog.Lost](ctx, items, catalog.LostKey)
+	return lost
+}
+
+// reconcile drops the lost jobs whose trigger has returned since the observer's last check. It also
+// drops the job without a trigger that discovery returns in place of a function's lost job.
+func reconcile(found []discovery.Job, lost []catalog.Lost) ([]discovery.Job, []catalog.Lost) {
+	hasTrigger := func(j discovery.Job) bool { return j.Trigger.ARN != "" || j.Spec.After != "" }
+	lost = slices.DeleteFunc(slices.Clone(lost), func(l catalog.Lost) bool {
+		return slices.ContainsFunc(found, func(j discovery.Job) bool { return j.Spec.Name == l.Entry.Name && hasTrigger(j) })
+	})
+	found = slices.DeleteFunc(found, func(j discovery.Job) bool {
+		return !hasTrigger(j) && slices.ContainsFunc(lost, func(l catalog.Lost) bool { return l.Matches(j.Function.Name) })
+	})
+	return found, lost
+}
+
+// selectJobs returns the named jobs, or all jobs if there are no names. It also returns the index of the
+// first name that matches no job, or -1.
+func selectJobs(found []discovery.Job, lost []catalog.Lost, names []string) (jobs []health.Job, unknown int) {
+	matched := map[string]bool{}
+	selects := func(matches func(string) bool) bool {
+		selected := len(names) == 0
+		for _, name := range names {
+			if matches(name) {
+				matched[name] = true
+				selected = true
+			}
+		}
+		return selected
+	}
+	for _, j := range found {
+		if selects(j.Matches) {
+			jobs = append(jobs, catalog.FromDiscovery(j))
+		}
+	}
+	for _, l := range lost {
+		if selects(l.Matches) {
+			jobs = append(jobs, withUniqueLabel(catalog.FromLost(l), jobs))
+		}
+	}
+	return jobs, slices.IndexFunc(names, func(name string) bool { return !matched[name] })
+}
+
+// withUniqueLabel names a lost job after its lock, if another job now has its label.
+func withUniqueLabel(lost health.Job, others []health.Job) health.Job {
+	if slices.ContainsFunc(others, func(j health.Job) bool { return j.Label == lost.Label }) {
+		lost.Label = lost.Spec.Name
+	}
+	return lost
+}
