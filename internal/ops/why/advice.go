@@ -168,7 +168,7 @@ func doOtherWork(f *Facts, s story) []Step {
 // passed reports whether a later tick has completed, although this tick has not.
 func passed(f *Facts, s story) bool {
 	switch reason := s.tick.reason; {
-	case !f.superseded(), s.tick.final, reason == NotDue:
+	case !f.superseded(), s.tick.final, reason == NotDue, s.says(neverDue):
 		return false
 	case reason == Gap && f.Spec.After != "": // later runs do not cover an upstream gap
 		return false

@@ -27,15 +27,16 @@ type finding struct {
 type topic uint
 
 const (
-	failedRequest topic = 1 << iota // Facts.FailedRequest
-	lastRunFailed                   // see lastFailure
-	wholeError                      // Facts.WholeError
-	jobFailing                      // Report.Failure
-	jobOverdue                      // Report.Overdue
-	missingPolicy                   // Facts.MissingPolicy
-	notContinued                    // the first of Facts.NotContinued
-	workLeft                        // the tick's entry of health.KindWorkLeft
-	skippedOnPurpose
+	failedRequest    topic = 1 << iota // Facts.FailedRequest
+	lastRunFailed                      // see lastFailure
+	wholeError                         // Facts.WholeError
+	jobFailing                         // Report.Failure
+	jobOverdue                         // Report.Overdue
+	missingPolicy                      // Facts.MissingPolicy
+	notContinued                       // the first of Facts.NotContinued
+	workLeft                           // the tick's entry of health.KindWorkLeft
+	skippedOnPurpose                   // an operator skipped the tick
+	neverDue                           // the tick may not have been on the schedule
 )
 
 // A story is the result of the first stage.
@@ -87,7 +88,7 @@ func explainTick(f *Facts) *finding {
 		leftWork, completedOverGap, skippedByOperator,
 		ranWithTick(completed), unfinished, holding, queued, deadLetter, ranWithTick(ended),
 		paused, lastRun, requestFailed,
-		notDue, disabled, waiting, unpermitted, justDue, unreadable, covered, noTrace,
+		notDue, disabled, waiting, unpermitted, justDue, unreadable, beforeSchedule, covered, noTrace,
 	} {
 		if found := rule(f); found != nil {
 			return found

@@ -129,10 +129,16 @@ func (f *Facts) unrecorded() bool {
 
 // predatesAdoption reports whether the tick may have run before the function became a job.
 func (f *Facts) predatesAdoption() bool {
-	if f.Found == nil || f.Replaced != nil || !f.Due {
+	if f.Found == nil || f.Replaced != nil || !f.Due || f.wasJobAtTick() {
 		return false
 	}
 	return f.unrecorded() && (f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy))
+}
+
+// wasJobAtTick reports whether the lock item shows a run of an earlier tick, and no later completion.
+func (f *Facts) wasJobAtTick() bool {
+	earlier := cmp.Or(f.State.Tick, health.LastRun(f.State).Tick)
+	return !earlier.IsZero() && earlier.Before(f.Tick)
 }
 
 // neverLocked reports whether an outage of the installation's table can explain the tick.

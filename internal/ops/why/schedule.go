@@ -128,6 +128,28 @@ func unreadable(f *Facts) *finding {
 	}
 }
 
+// beforeSchedule diagnoses a due time of the current schedule from before that schedule applied. The
+// job had another schedule then, or none, so a run could do the same day's work twice.
+func beforeSchedule(f *Facts) *finding {
+	changedLater := f.Due && f.Tick.Before(f.AdoptedBy) && f.Tick.Before(f.Health.Since)
+	hadRun := f.wasJobAtTick() || (f.Latest && f.superseded())
+	if !changedLater || !hadRun || f.CatchesUp() {
+		return nil
+	}
+	found := &finding{
+		reason: NoTrace, says: neverDue, text: f.name() + " has no recorded run, but it may never have been due: the trigger was changed or enabled later.",
+		next: f.runTick().introduce("Run it only if no tick of an earlier schedule does the same work:"),
+	}
+	if f.superseded() {
+		found.reason = supersededReason(f)
+	}
+	if f.Latest {
+		found.next = Step{Text: "Wait for its next tick."}
+		found.also = []Step{f.command("why", "--at", exact(f.Tick)).introduce("If the job needs that tick, for example because its trigger was off, see:")}
+	}
+	return found
+}
+
 // noTrace diagnoses a scheduled tick that has no record at all.
 func noTrace(f *Facts) *finding {
 	if !f.Due {
