@@ -73,7 +73,7 @@ func withRule(record string, rule bool) string {
 }
 
 // settle applies what the lock item shows before the observer has received its events. It reports
-// whether a completion has passed ticks, whose own events may still be in flight.
+// whether a recent completion has passed ticks, whose own events may still be in flight.
 func (l *ledger) settle(s control.State, done, now time.Time) (awaitsEvent bool) {
 	if i := l.ticks.find(done); i >= 0 && l.ticks[i].passed.IsZero() {
 		l.ticks = l.ticks.withoutDelivered(done)
@@ -86,7 +86,7 @@ func (l *ledger) settle(s control.State, done, now time.Time) (awaitsEvent bool)
 			return m.passed.IsZero() && m.due.After(g.From) && !m.due.After(g.To)
 		})
 	}
-	awaitsEvent = slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
+	passes := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
 	l.pass(done, now)
-	return awaitsEvent
+	return passes && s.Prev != nil && now.Sub(s.Prev.Ended) < time.Minute
 }

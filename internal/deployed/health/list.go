@@ -111,9 +111,9 @@ func (r Report) ranUnrecorded(e Entry) bool {
 
 // shareRemedies removes each remedy whose work another remedy does. Of two equal remedies, the first stays.
 func shareRemedies(entries []Entry) {
-	for i, e := range slices.Backward(entries) {
+	for i, e := range entries {
 		for j, other := range entries {
-			if j != i && other.does(e) {
+			if other.does(e) && (j < i || !e.does(other)) && j != i {
 				entries[i].Remedy = Remedy{}
 			}
 		}

@@ -34,7 +34,7 @@ func (e Entry) Text() string {
 		}
 		return fmt.Sprintf("tick %s is not completed: %s", formatTime(e.Last), e.Problem)
 	case KindMissed:
-		return MissedText([]MissedTicks{e.Missed})
+		return e.missedText()
 	case KindWorkLeft:
 		return e.workLeftText()
 	case KindGap:
@@ -52,6 +52,16 @@ func (e Entry) Text() string {
 	default:
 		return ""
 	}
+}
+
+func (e Entry) missedText() string {
+	switch {
+	case !e.Open || e.Missed.Expected:
+		return MissedText([]MissedTicks{e.Missed})
+	case e.Count == 1:
+		return "1 tick is not completed: " + e.Missed.String()
+	}
+	return fmt.Sprintf("%d ticks are not completed: %s", e.Count, e.Missed)
 }
 
 func (e Entry) workLeftText() string {
@@ -172,7 +182,7 @@ func (e Entry) workLeftRerun() string {
 func (e Entry) skipsRerun() string {
 	switch {
 	case e.Remedy.Repeats:
-		return "rerun the whole tick, which repeats its other items with the same idempotency keys:"
+		return "rerun the whole tick. That repeats its other items, and those that --skipped has retried get different idempotency keys:"
 	case e.Count > 1:
 		return "retry the newest tick's skipped items. Retry an earlier tick only if its work differs, because each tick has its own idempotency keys:"
 	}

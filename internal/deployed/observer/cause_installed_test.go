@@ -47,14 +47,14 @@ func TestNewFailureAfterSkipOrResumeAlertsAgain(t *testing.T) {
 	}
 }
 
-func TestFailureAfterSkipAlertsAgainIfSkipPrecededFirstAlert(t *testing.T) {
+func TestFailureAfterSkipAlertsIfSkipPrecededFirstCheck(t *testing.T) {
 	inMonitoring(t, func(f *stepped) {
 		j := f.adopt(hourlyCron)
 		f.fire(j, 0, nil)
 		f.fire(j, hour, errExport)
 		until(61 * minute)
 		f.skip(j, hour)
-		f.checkAt(62*minute, "export is failing")
+		f.checkAt(62 * minute) // the skip has ended the failure
 		f.fire(j, 2*hour, simulation.ErrDown)
 		f.checkAt(2*hour+minute, "export is failing")
 	})

@@ -1,0 +1,107 @@
+package records
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+func hour(n int) time.Time { return time.Date(2030, 1, 1, n, 0, 0, 0, time.UTC) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newStore(t *testing.T) (*Store, *dynamotest.DB) {
+	t.Helper()
+	db := dynamotest.New()
+	must(t, dynamotest.CreateTable(t.Context(), db.Client(), "locks", "pk", "sk"))
+	s, err := New(db.Client(), history.Config{Table: "locks", PartitionKey: "pk", SortKey: "sk"})
+	must(t, err)
+	return s, db
+}
+
+func TestConcurrentClosuresNeedOnlyGetItemAndUpdateItem(t *testing.T) {
+	s, db := newStore(t)
+	allow := db.Inject(dynamotest.Fault{Kind: dynamotest.FaultError, Code: "AccessDeniedException", Count: -1, Match: func(r dynamotest.FaultRequest) bool {
+		return (r.Operation != "GetItem" && r.Operation != "UpdateItem") || strings.Contains(string(r.Body), "LOCK#")
+	}})
+	var operators sync.WaitGroup
+	for n := range maxAttempts {
+		operators.Go(func() {
+			if err := s.Close(t.Context(), "export", health.Closure{First: hour(n), Last: hour(n), At: hour(12)}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	operators.Wait()
+	all, err := s.Closures(t.Context(), "export")
+	must(t, err)
+	allow()
+	entries, err := s.history.List(t.Context(), "export", history.Query{})
+	if len(all) != maxAttempts || len(entries) > 0 || err != nil {
+		t.Errorf("got %d closures, and the history %v: %v", len(all), entries, err)
+	}
+}
+
+func TestClosuresAreBoundedAndKeepTrigger(t *testing.T) {
+	all := withClosure(nil, health.Closure{Trigger: true})
+	for n := range 2 * maxClosures {
+		all = withClosure(all, health.Closure{First: hour(n), Last: hour(n)})
+	}
+	if _, found := all.Trigger(); len(all) != maxClosures || !found {
+		t.Errorf("got %d closures; the trigger's is kept: %t", len(all), found)
+	}
+}
+
+// An observer of an earlier release reads and writes only the record of [history.Store.Missed].
+func TestLedgerIsSharedWithEarlierReleases(t *testing.T) {
+	const format = `{"schedule":"cron(0 * * * ? *) ","missed":[{"first":%d,"last":%d,"cause":"failed"}]%s}`
+	s, _ := newStore(t)
+	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "cron(0 * * * ? *)"}, Function: "export" + trigger.LocalAlias})
+	lock := control.State{Exists: true, Tick: hour(9)}
+	w := health.Watched(j, history.Watched{}, lock, hour(0))
+	released := func(first, last int, completed string) string {
+		return fmt.Sprintf(format, hour(first).UnixMilli(), hour(last).UnixMilli(), completed)
+	}
+	wantMissed := func(want int) {
+		t.Helper()
+		r := health.Assess(j, lock, w, time.Time{}, hour(9))
+		evidence, err := s.Read(t.Context(), "export", r)
+		must(t, err)
+		if got, _ := health.CountMissed(evidence.AddTo(r).Missed); got != want {
+			t.Errorf("got %d missed ticks, want %d: %+v", got, want, evidence.Ledger)
+		}
+	}
+	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return released(2, 4, "") }))
+	wantMissed(3)
+
+	rerun, _ := health.EvidenceOf(events.RunEnded{Header: events.Header{Job: "export", Tick: hour(2)}, Forced: true, Marked: true})
+	stored, err := s.Ledger(t.Context(), "export", true)
+	must(t, err)
+	must(t, s.UpdateLedger(t.Context(), "export", stored, func(l health.Ledger) health.Ledger { return rerun.Apply(l, w, health.Records{}, hour(9)) }))
+	want := released(3, 4, fmt.Sprintf(`,"completed":[%d]`, hour(2).UnixMilli()))
+	if got, err := s.history.Missed(t.Context(), "export"); got != want || err != nil {
+		t.Errorf("earlier releases read %s (%v), want %s", got, err, want)
+	}
+
+	// After a downgrade, the earlier observer records another rerun.
+	downgraded := released(4, 4, fmt.Sprintf(`,"completed":[%d,%d]`, hour(2).UnixMilli(), hour(3).UnixMilli()))
+	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return downgraded }))
+	wantMissed(1)
+}

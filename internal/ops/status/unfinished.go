@@ -1,0 +1,118 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// This file presents a job's unfinished work. Package health decides what is listed.
+
+// Work is an entry of the unfinished work, in JSON.
+type Work struct {
+	Kind  string    `json:"kind"`
+	First time.Time `json:"first,omitzero"`
+	Last  time.Time `json:"last,omitzero"`
+	Text  string    `json:"text"`
+}
+
+// WithCommands makes [Print] build its suggested commands with the given function.
+func WithCommands(all []Status, command func(args ...string) string) []Status {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].command = command
+	}
+	return all
+}
+
+// withUnfinished sets the fields that come from the job's list of unfinished work.
+func (j Status) withUnfinished() Status {
+	list := j.health.Unfinished()
+	j.Missed, j.Truncated = j.health.Missed, list.Incomplete
+	j.Unfinished, j.Notices = nil, nil
+	for _, e := range list.Entries {
+		j.Unfinished = append(j.Unfinished, Work{Kind: strings.ReplaceAll(e.Label(), " ", "_"), First: e.First, Last: e.Last, Text: e.Text()})
+	}
+	var items []events.SkippedItem
+	var ignored []health.Notice
+	for _, e := range slices.Backward(list.All()) {
+		items = append(items, e.Items...)
+		switch {
+		case e.Kind == health.KindWorkLeft && !e.Undone.Skipped:
+			j.Notices = append(j.Notices, e.Notice())
+		case e.Kind == health.KindIgnoredError:
+			ignored = append(ignored, e.Notice())
+		}
+	}
+	j.Notices = append(j.Notices, ignored...)
+	j.Skipped = slices.DeleteFunc(health.Skipped(j.health.Lock), func(item events.SkippedItem) bool { return !slices.Contains(items, item) })
+	return j
+}
+
+// addUnfinished adds a row for each entry to a job's detailed status. It prints each advice once.
+func (j Status) addUnfinished(add func(name string, c show.Cell)) {
+	list, advised := j.health.Unfinished(), map[string]bool{}
+	for _, e := range list.Entries {
+		if e.Kind == health.KindUnfinished { // the rows of the job's state describe it
+			continue
+		}
+		text := e.Text() + "."
+		for i, step := range e.Steps(j.Job) {
+			switch {
+			case !advised[step.Text]:
+				text += " " + step.Text
+			case i > 0:
+				text += " Or close it:"
+			}
+			text += " " + j.quote(step.Args)
+			advised[step.Text] = true
+		}
+		add(e.Label(), show.Cell{Text: text, Highlight: e.Level != health.Healthy || e.Kind == health.KindGap})
+	}
+	if list.Incomplete {
+		add("more", show.Cell{Text: "this list is incomplete, so more work may be unfinished"})
+	}
+}
+
+func (j Status) quote(args []string) string {
+	if j.command == nil {
+		return "`" + shell.Solotick{}.Command(args...) + "`"
+	}
+	return "`" + j.command(args...) + "`"
+}
+
+// unfinishedSummary returns a label for each kind of unfinished work that the job's state does not show.
+func (j Status) unfinishedSummary() (c show.Cell) {
+	var seen []health.Kind
+	for _, e := range j.health.Unfinished().Entries {
+		if label := j.label(e); label != "" && !slices.Contains(seen, e.Kind) {
+			seen = append(seen, e.Kind)
+			c.Text += "; " + label
+			c.Highlight = c.Highlight || e.Level != health.Healthy
+		}
+	}
+	return c
+}
+
+func (j Status) label(e health.Entry) string {
+	missed, _ := health.CountMissed(j.Missed)
+	switch {
+	case e.Kind == health.KindUnfinished, e.Kind == health.KindMissed && missed == 0:
+		return ""
+	case e.Kind == health.KindMissed && missed == 1:
+		return "1 missed tick"
+	case e.Kind == health.KindMissed:
+		return fmt.Sprintf("%d missed ticks", missed)
+	case e.Kind == health.KindSkippedItems && len(j.Skipped) > 0:
+		return "skipped " + show.SkipCount(j.Skipped)
+	case e.Kind == health.KindGap:
+		return "gap"
+	}
+	return e.Label()
+}

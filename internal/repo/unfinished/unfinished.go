@@ -1,0 +1,83 @@
+// Package unfinished provides an example of each kind of unfinished work, so that every report can test
+// that it presents all kinds.
+package unfinished
+
+import (
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/records"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// The times of every example. Its job is hourly, and Tick is the unfinished tick.
+var (
+	Tick = time.Date(2030, 1, 1, 11, 0, 0, 0, time.UTC)
+	Now  = Tick.Add(time.Hour + time.Minute)
+)
+
+// An Example is a job whose list has one entry.
+type Example struct {
+	Job      catalog.Job
+	Lock     control.State
+	Watched  history.Watched
+	Evidence records.Evidence
+
+	Report health.Report // the job's state at Now
+	Entry  health.Entry
+}
+
+// Examples returns an example for each of [health.Kinds]. It ends the test if a kind has none.
+func Examples(t *testing.T) (all []Example) {
+	t.Helper()
+	for _, kind := range health.Kinds() {
+		e := example(kind)
+		e.Report = e.Evidence.AddTo(health.Assess(e.Job, e.Lock, e.Watched, time.Time{}, Now))
+		entries := e.Report.Unfinished().Entries
+		if len(entries) != 1 || entries[0].Kind != kind {
+			t.Fatalf("package unfinished needs an example of the kind %d (%s): got the entries %+v", kind, kind, entries)
+		}
+		e.Entry = entries[0]
+		all = append(all, e)
+	}
+	return all
+}
+
+func example(kind health.Kind) Example {
+	before, after := Tick.Add(-time.Hour), Tick.Add(time.Hour)
+	described := manifest.Job{Spec: job.Spec{Name: "report", Schedule: "cron(0 * * * ? *)", Timeout: time.Minute}, Function: "report"}
+	last := &control.Record{Tick: after, Started: after, Ended: after, Outcome: "completed"}
+	e := Example{Lock: control.State{Job: "report", Exists: true, Tick: after, Prev: last}}
+	switch kind {
+	case health.KindUnfinished:
+		e.Lock.Tick = Tick
+		last.Outcome, last.Err = "failed", "no connection"
+	case health.KindMissed:
+		described.Function += trigger.LocalAlias
+	case health.KindWorkLeft:
+		e.Lock.Undone = []control.Undone{{Since: before, Tick: Tick, At: Tick, Cursor: "page 2", Resumes: true, Ticks: 1}}
+	case health.KindGap:
+		e.Lock.Gap = &control.Gap{From: before, To: Tick}
+	case health.KindIgnoredError:
+		e.Lock.Ignored = &control.IgnoredError{Tick: Tick, At: Tick, Err: "no connection"}
+	case health.KindSkippedItems:
+		e.Lock.Skipped, e.Lock.SkippedTotal = []events.SkippedItem{{Tick: Tick, Key: "ann", Reason: "invalid address"}}, 1
+	default:
+	}
+	e.Job = catalog.FromManifest(described)
+	e.Watched = health.Watched(e.Job, history.Watched{}, e.Lock, before.Add(-time.Hour))
+	if kind == health.KindMissed {
+		completion, _ := health.EvidenceOf(events.RunEnded{
+			Header: events.Header{Job: "report", Tick: after}, Since: before, Marked: true, TickSource: events.KindSchedule,
+		})
+		e.Evidence.Ledger = completion.Apply(health.Ledger{}, e.Watched, health.Records{Lock: e.Lock}, after)
+	}
+	return e
+}
