@@ -139,5 +139,5 @@ func (e Entry) does(other Entry) bool {
 		return false // a rerun of that tick covers only the tick's own interval
 	}
 	resumes := e.Kind == KindWorkLeft && !e.Remedy.Repeats // it does not return to the items of earlier pages
-	return !resumes || other.Remedy.Action == ForceTick && other.Kind == KindIgnoredError
+	return !resumes || other.Kind == KindIgnoredError
 }

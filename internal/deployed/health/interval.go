@@ -39,8 +39,8 @@ func intervalQueries(from, to time.Time, first bool) []history.Query {
 // without a recorded run.
 func trackedSince(w history.Watched) time.Time { return later(w.Tracked, w.Changed) }
 
-// explain returns the interval's missed ticks with their causes, given its due times. It adds the ticks
-// whose runs failed under another schedule, and removes those that the history shows as completed.
+// explain returns the interval's missed ticks with their causes, given its due times. It adds the other
+// ticks that were delivered, as under another schedule, and removes those that the history shows as completed.
 func (v interval) explain(ticks tickList, records Records) tickList {
 	var completed []time.Time
 	for _, entry := range records.History {
@@ -88,7 +88,7 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 	}
 	m := v.times.locate(v.onTime(tick))
 	inside := m.due.After(v.since.Add(m.times.early())) && !tick.After(v.end)
-	if cause != CauseFailed || !scheduled || !inside || ticks.index(m) >= 0 {
+	if !scheduled || !inside || ticks.index(m) >= 0 {
 		return ticks
 	}
 	m.cause = cause

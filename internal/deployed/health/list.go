@@ -59,7 +59,8 @@ func (e Entry) only(tick time.Time) Entry {
 	default:
 		return e
 	}
-	e.First, e.Last, e.Count = tick, tick, 1
+	e.Count = 1
+	e.First, e.Last = tick, tick
 	e.Remedy.First, e.Remedy.Last = tick, tick
 	if e.Remedy.Action == ForceRange {
 		e.Remedy.Action = ForceTick
@@ -88,7 +89,7 @@ func (r Report) Unfinished() List {
 	for i, e := range entries {
 		entries[i] = r.withCircumstances(e)
 	}
-	return bounded(entries, r.MissedUnread != nil || r.ledger.dropped(r.at))
+	return bounded(entries, r.MissedUnread != nil || r.ledger.dropped(r.at) || skipsDisplaced(r.Lock, entries))
 }
 
 // withCircumstances applies the rules that are the same for every kind of entry.
@@ -190,7 +191,8 @@ func (r Report) workLeftEntries() (entries []Entry) {
 			e.First = r.firstDue(u.Since, u.Tick)
 		}
 		if u.Skipped && u.Cursor == "" { // a later skip has displaced this gap from its attribute
-			e.Kind, e.First, e.Count = KindGap, r.firstDue(u.Since, u.Tick), 0
+			e.Kind, e.Count = KindGap, 0
+			e.First = r.firstDue(u.Since, u.Tick)
 		}
 		entries = append(entries, e)
 	}

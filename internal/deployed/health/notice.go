@@ -18,7 +18,7 @@ const (
 	WorkLeft     NoticeKind = "work_left"     // see [control.Undone]
 	IgnoredError NoticeKind = "ignored_error" // see [control.IgnoredError]
 	DroppedData  NoticeKind = "dropped_data"  // see [Report.Dropped] and [GapNotice]
-	NotRun       NoticeKind = "missed"        // see [MissedNotice]
+	NotRun       NoticeKind = "missed"        // see [MissedTicks]
 )
 
 // A Notice describes a completed tick that may lack some of its work. The job is not failing, because
@@ -34,18 +34,18 @@ type Notice struct {
 	Flags  []string  `json:"-"` // flags of the run command that does the missing work
 }
 
-// Notices returns the ticks that a job's handler has left unfinished, oldest first, followed by the
-// newest error that did not keep a tick from completing.
-func Notices(s control.State) (all []Notice) {
-	for _, u := range s.Undone {
-		if !u.Skipped {
-			all = append(all, workLeftEntry(u).Notice())
+// Notices returns the work left, oldest first, followed by the ignored errors.
+func (l List) Notices() []Notice {
+	var left, ignored []Notice
+	for _, e := range slices.Backward(l.All()) {
+		switch {
+		case e.Kind == KindWorkLeft && !e.Undone.Skipped:
+			left = append(left, e.Notice())
+		case e.Kind == KindIgnoredError:
+			ignored = append(ignored, e.Notice())
 		}
 	}
-	if s.Ignored != nil {
-		all = append(all, ignoredEntry(*s.Ignored).Notice())
-	}
-	return all
+	return append(left, ignored...)
 }
 
 // Notice returns the entry in the format of the JSON output. Its Kind is empty unless the entry is
@@ -53,18 +53,6 @@ func Notices(s control.State) (all []Notice) {
 func (e Entry) Notice() Notice {
 	kinds := map[Kind]NoticeKind{KindMissed: NotRun, KindWorkLeft: WorkLeft, KindGap: DroppedData, KindIgnoredError: IgnoredError}
 	return Notice{Kind: kinds[e.Kind], Tick: e.Last, At: e.At, Text: e.Text(), Since: e.Since, Advice: e.Advice(), Flags: e.Remedy.Flags()}
-}
-
-// MissedNotice describes missed ticks. Its command reruns the newest range that is not expected, or
-// else the newest range. It reports false if there are no ranges.
-func MissedNotice(ranges []MissedTicks) (_ Notice, found bool) {
-	if len(ranges) == 0 {
-		return Notice{}, false
-	}
-	m := seriousFirst(ranges)[0]
-	n := Entry{Kind: KindMissed, Since: m.First, Last: m.Last, Missed: m, Remedy: m.remedy()}.Notice()
-	n.Text = MissedText(ranges)
-	return n, true
 }
 
 // Dropped describes the gap of a job with After, if its CatchUp limit may have caused that gap. The
@@ -80,7 +68,7 @@ func (r Report) Dropped() (_ Notice, found bool) {
 	if !ran && !g.To.Before(s.Tick) { // an operator has skipped the tick
 		return Notice{}, false
 	}
-	if slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return u.Tick.Sub(g.To).Abs() < time.Second }) { // see Notices
+	if slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return u.Tick.Sub(g.To).Abs() < time.Second }) { // see [KindWorkLeft]
 		return Notice{}, false
 	}
 	n := Notice{

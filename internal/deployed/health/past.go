@@ -51,12 +51,14 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 // releases report an ignored error of a loop only in these warnings.
 func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
 	i := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
-	if _, i.Err, found = strings.Cut(run.Warning, "the handler returned success, but its loop had failed: "); found {
+	if _, text, found := strings.Cut(run.Warning, "the handler returned success, but its loop had failed: "); found {
+		i.Err = text
 		return i, true
 	}
 	i.AfterCommit = true
 	for _, warning := range []string{"the handler failed after its Commit: ", "the handler ignored an error after its Commit: "} {
-		if _, i.Err, found = strings.Cut(run.Warning, warning); found {
+		if _, text, found := strings.Cut(run.Warning, warning); found {
+			i.Err = text
 			return i, true
 		}
 	}

@@ -43,7 +43,8 @@ func (r Report) skipEntries(others []Entry) (entries []Entry) {
 		group := strings.Join(keys, "\x00")
 		alone := e.Remedy.Action != RetrySkipped || slices.ContainsFunc(others, func(other Entry) bool { return other.Includes(e.Last) })
 		if i, found := groups[group]; found && !alone {
-			e.First, e.Count, e.Items = entries[i].First, entries[i].Count+1, slices.Concat(entries[i].Items, e.Items)
+			e.First, e.Count = entries[i].First, entries[i].Count+1
+			e.Items = slices.Concat(entries[i].Items, e.Items)
 			e.Level = min(e.Level, entries[i].Level)
 			entries[i] = e
 			continue
@@ -61,7 +62,8 @@ func (r Report) skipsByTick() []Entry {
 	byTick := map[int64]Entry{}
 	for _, item := range Skipped(r.Lock) {
 		e := byTick[item.Tick.UnixMilli()]
-		e.Last, e.Level, e.Items = item.Tick, Incomplete, append(e.Items, item)
+		e.Last, e.Level = item.Tick, Incomplete
+		e.Items = append(e.Items, item)
 		byTick[item.Tick.UnixMilli()] = e
 	}
 	if items := r.past.skipped; len(items) > 0 {
@@ -71,7 +73,8 @@ func (r Report) skipsByTick() []Entry {
 	}
 	for _, o := range r.ledger.Overflows {
 		if e := byTick[o.Tick]; o.applies(r.Lock, r.at) {
-			e.Last, e.At, e.Level, e.Unrecorded = fromMilli(o.Tick), fromMilli(o.At), Incomplete, o.Count
+			e.Last, e.At = fromMilli(o.Tick), fromMilli(o.At)
+			e.Level, e.Unrecorded = Incomplete, o.Count
 			byTick[o.Tick] = e
 		}
 	}
@@ -84,7 +87,8 @@ func (r Report) skipsByTick() []Entry {
 
 // completeSkips completes an entry that has only its tick and its evidence.
 func (r Report) completeSkips(e Entry) Entry {
-	e.Kind, e.First, e.Count = KindSkippedItems, e.Last, 1
+	e.Kind = KindSkippedItems
+	e.First, e.Count = e.Last, 1
 	e.Open = e.Last.After(r.Lock.Tick)
 	if run := LastRun(r.Lock); run.Tick.Equal(e.Last) {
 		e.At = later(e.At, run.Started)
@@ -98,6 +102,15 @@ func (r Report) completeSkips(e Entry) Entry {
 		e.Remedy = Remedy{Action: RetrySkipped, First: e.Last, Last: e.Last, Needs: []Prerequisite{FixCause}}
 	}
 	return e
+}
+
+// skipsDisplaced reports whether newer skipped items may have pushed those of another tick off the lock item.
+func skipsDisplaced(s control.State, entries []Entry) bool {
+	full := len(s.Skipped) >= events.MaxSkipped && s.SkippedTotal > len(s.Skipped)
+	if !full || s.Skipped[0].Tick.Equal(s.Skipped[len(s.Skipped)-1].Tick) { // the ledger counts the overflow of one tick
+		return false
+	}
+	return slices.ContainsFunc(entries, func(e Entry) bool { return e.Kind == KindSkippedItems })
 }
 
 // applies reports whether the items are still unhandled, and have not expired.

@@ -36,10 +36,12 @@ func (o *Observer) recordEvidence(ctx context.Context, d events.Detail) (err err
 		return err
 	}
 	var found health.Records
-	if found.Lock, err = o.controls.Look(ctx, e.Job); err != nil && isOutage(err) {
+	found.Lock, err = o.controls.Look(ctx, e.Job)
+	if err != nil && isOutage(err) {
 		return err
 	}
-	if found.History, err = o.readHistory(ctx, e.Job, e.Queries(stored, w, now)); err != nil {
+	found.History, err = o.readHistory(ctx, e.Job, e.Queries(stored, w, now))
+	if err != nil {
 		return err
 	}
 	return o.Records.UpdateLedger(ctx, e.Job, stored, func(l health.Ledger) health.Ledger { return e.Apply(l, w, found, now) })

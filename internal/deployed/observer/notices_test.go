@@ -12,7 +12,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -91,7 +90,7 @@ func TestWorkLeftCausesOneAlertWhoseCommandFinishesIt(t *testing.T) {
 			_, err := s.run(events.Tick{Time: night, Source: events.KindManual, Force: true, Rerun: "operator"})
 			s.must(err)
 			until(90 * time.Minute)
-			if got, left := pages.take(), health.Notices(s.look()); !slices.Equal(got, c.rerun) || len(left) > 0 {
+			if got, left := pages.take(), s.look(); !slices.Equal(got, c.rerun) || len(left.Undone) > 0 || left.Ignored != nil {
 				s.T.Errorf("the rerun handled %v, want %v; notices: %v", got, c.rerun, left)
 			}
 			wantOneAlert(s)

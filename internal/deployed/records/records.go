@@ -62,7 +62,8 @@ func New(client *dynamodb.Client, table history.Config) (*Store, error) {
 // Ledger returns a job's ledger. Its released record exists only if the job tracks missed ticks.
 func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l health.Ledger, err error) {
 	if tracksMissed {
-		if l.Released, err = s.history.Missed(ctx, job); err != nil {
+		l.Released, err = s.history.Missed(ctx, job)
+		if err != nil {
 			return l, err
 		}
 	}
@@ -82,7 +83,8 @@ func (s *Store) UpdateLedger(ctx context.Context, job string, old health.Ledger,
 		if !isConflict(err) || attempt == maxAttempts {
 			return err
 		}
-		if old.Record, err = s.get(ctx, job, ledgerSort); err != nil {
+		old.Record, err = s.get(ctx, job, ledgerSort)
+		if err != nil {
 			return err
 		}
 	}

@@ -105,3 +105,17 @@ func TestLedgerIsSharedWithEarlierReleases(t *testing.T) {
 	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return downgraded }))
 	wantMissed(1)
 }
+
+func FuzzClosures(f *testing.F) {
+	f.Add(`[{"first":"2030-01-01T01:00:00Z","last":"2030-01-01T03:00:00Z","at":"2030-01-01T04:00:00Z"}]`)
+	f.Add(`[{"first":"0001-01-01T00:00:00Z","last":"9999-01-01T00:00:00Z","at":"9999-01-01T00:00:00Z"},{"trigger":true},null]`)
+	f.Add("[")
+	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "cron(0 * * * ? *)"}, Function: "export" + trigger.LocalAlias})
+	lock := control.State{Exists: true, Tick: hour(0)}
+	open := health.Assess(j, lock, health.Watched(j, history.Watched{}, lock, hour(0)), time.Time{}, hour(9)).WithLedger(health.Ledger{})
+	f.Fuzz(func(t *testing.T, record string) {
+		if closed := open.WithClosures(decodeClosures(record)); closed.Level() < open.Level() {
+			t.Errorf("the closures make the job %s", closed.Level())
+		}
+	})
+}

@@ -35,22 +35,14 @@ func WithCommands(all []Status, command func(args ...string) string) []Status {
 func (j Status) withUnfinished() Status {
 	list := j.health.Unfinished()
 	j.Missed, j.Truncated = j.health.Missed, list.Incomplete
-	j.Unfinished, j.Notices = nil, nil
+	j.Unfinished, j.Notices = nil, list.Notices()
 	for _, e := range list.Entries {
 		j.Unfinished = append(j.Unfinished, Work{Kind: strings.ReplaceAll(e.Label(), " ", "_"), First: e.First, Last: e.Last, Text: e.Text()})
 	}
 	var items []events.SkippedItem
-	var ignored []health.Notice
-	for _, e := range slices.Backward(list.All()) {
+	for _, e := range list.All() {
 		items = append(items, e.Items...)
-		switch {
-		case e.Kind == health.KindWorkLeft && !e.Undone.Skipped:
-			j.Notices = append(j.Notices, e.Notice())
-		case e.Kind == health.KindIgnoredError:
-			ignored = append(ignored, e.Notice())
-		}
 	}
-	j.Notices = append(j.Notices, ignored...)
 	j.Skipped = slices.DeleteFunc(health.Skipped(j.health.Lock), func(item events.SkippedItem) bool { return !slices.Contains(items, item) })
 	return j
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -65,12 +66,16 @@ func TestSharedMonitoringTable(t *testing.T) {
 			monitoring := checks * (w.readsPerCheck()*readUnit + observerTime + c.discovery)
 			if c.discovery > 0 {
 				// To find missed ticks, the observer reads the monitoring state after each tick, and the
-				// list of missed ticks at each check.
+				// ledger at each check.
 				w.observer.reset()
 				_, watchedErr := w.history.Watched(t.Context(), c.name)
 				perTick := w.observer.reads
 				w.observer.reset()
-				if _, err := w.history.Missed(t.Context(), c.name); err != nil || watchedErr != nil {
+				store, storeErr := records.New(w.db.Client(w.observer.watch), history.Config{Table: "locks", PartitionKey: "pk", SortKey: "sk"})
+				if storeErr != nil {
+					t.Fatal(storeErr)
+				}
+				if _, err := store.Ledger(t.Context(), c.name, true); err != nil || watchedErr != nil {
 					t.Fatal(err, watchedErr)
 				}
 				monitoring += (ticks*perTick + checks*w.observer.reads) * readUnit
