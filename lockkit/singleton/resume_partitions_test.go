@@ -98,6 +98,19 @@ func TestRetryOfSkippedItemsKeepsPartitionCount(t *testing.T) {
 			y.must(y.controls.SelectSkipped(y.T.Context(), seen, retryID, items))
 			y.deliver(withPartitions(4), forcedOn(2, retryID), s.work(y))
 		}),
+		"position without a count": afterSkips(complete, func(y *story, s *totals) {
+			skips := s.skips
+			s.skips = func(y *story, key string) error {
+				if key == "u30" {
+					return err503
+				}
+				return skips(y, key)
+			}
+			y.selectSkipped()
+			y.once(longJob, forcedOn(2, retryID), s.work(y)) // stores what an earlier release would
+			s.skips = skips
+			y.deliver(withPartitions(4), forcedOn(2, retryID), s.work(y))
+		}),
 		"work left in a partition does not resume": afterSkips("[37/4 40/4] 0 skipped, done 2, gap 1-2, undone 1-2 in partition 3", func(y *story, s *totals) {
 			y.retrySkipped(withPartitions(4), func(ctx context.Context, run *singleton.Run) error {
 				if run.Partition < 3 {
