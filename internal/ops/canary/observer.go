@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,19 +14,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/sample"
 	"github.com/solotick/solotick/lockkit"
 )
 
-const (
-	// checkInterval separates the observer's checks, which share API quotas with its regular checks.
-	checkInterval = 15 * time.Second
-	// loopLimit is the earliest page at which Lambda's limit of about 16 invocations can stop a tick.
-	loopLimit = 14
-)
+// checkInterval separates the observer's checks, which share API quotas with its regular checks.
+const checkInterval = 15 * time.Second
 
 func (r *run) checkDiscovery(ctx context.Context) (string, error) {
 	r.kill(ctx)
@@ -87,50 +81,6 @@ func (r *run) start(ctx context.Context, part string) error {
 		}
 		return cmp.Or(invokeErr, failf("the first invocation wrote no page"))
 	})
-}
-
-// checkContinuation leaves the tick to the events on the bus. It requests a check only to repeat the
-// first continuation, which IAM denies until it has applied the tag. Later checks would hide a broken
-// chain.
-func (r *run) checkContinuation(ctx context.Context) (string, error) {
-	if !r.discovered {
-		return "", needs("observer")
-	}
-	r.logf("Running a tick of %d invocations", sample.Pages)
-	began := time.Now()
-	if err := r.start(ctx, sample.Long); err != nil {
-		return "", err
-	}
-	for progressed, checked := time.Now(), time.Now(); wait.For(ctx, pollInterval); {
-		pages, invocations, err := r.written(ctx, sample.Long)
-		if pages > r.pages {
-			r.pages, progressed = pages, time.Now()
-		}
-		switch {
-		case pages == sample.Pages && invocations == sample.Pages:
-			return fmt.Sprintf("%d invocations each wrote one page, in %s", pages, time.Since(began).Round(time.Second)), nil
-		case pages >= sample.Pages:
-			return "", failf("%d pages were written in %d invocations", pages, invocations)
-		case time.Since(progressed) > stallTimeout:
-			return "", cmp.Or(err, failf("the tick stalled for %s after page %d of %d", stallTimeout, pages, sample.Pages))
-		case pages == 1 && time.Since(checked) > checkInterval:
-			_, _ = r.requestCheck(ctx) // after an error, the tick stalls
-			checked = time.Now()
-		}
-	}
-	return "", ctx.Err()
-}
-
-func (r *run) checkLoopDetection(context.Context) (string, error) {
-	switch {
-	case r.Emulated:
-		return "", needsAWS("the emulator has no loop detection")
-	case r.pages < loopLimit:
-		return "", needs("continuation")
-	case r.pages < sample.Pages:
-		return "", failf("the tick stalled after %d invocations, near Lambda's limit", r.pages)
-	}
-	return "the chain of invocations passed Lambda's limit of about 16", nil
 }
 
 // awaitAlert requests checks until the queue has an alert about a job that contains text.

@@ -121,7 +121,7 @@ type run struct {
 	withARM  bool
 
 	discovered bool
-	pages      int // of the long tick; 0 if it did not start
+	long       longTick
 	delivered  []job
 	alerts     []installation.CanaryAlert
 	alerted    bool
