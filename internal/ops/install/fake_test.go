@@ -51,6 +51,7 @@ type fake struct {
 	onCall     func()
 	fail       func(input any) error // injects an error after a call has taken effect
 	failDeploy bool                  // the installation rolls back
+	failReason string                // of the resource that causes the rollback
 	failDelete bool
 	denied     string // an action that IAM denies even on the function's own locks
 	functions  lambda.ListFunctionsOutput
@@ -183,7 +184,7 @@ func (f *fake) cloudFormation(input any) (any, error) {
 		out := &cfn.DescribeStackEventsOutput{}
 		if s := f.stacks[nameOf(*in.StackName)]; s != nil && strings.Contains(string(s.StackStatus), "ROLLBACK") {
 			for _, id := range []string{"Canceled", "Culprit"} {
-				out.StackEvents = append(out.StackEvents, types.StackEvent{EventId: &id, LogicalResourceId: &id, ResourceStatus: types.ResourceStatusCreateFailed})
+				out.StackEvents = append(out.StackEvents, types.StackEvent{EventId: &id, LogicalResourceId: &id, ResourceStatus: types.ResourceStatusCreateFailed, ResourceStatusReason: &f.failReason})
 			}
 		}
 		return out, nil

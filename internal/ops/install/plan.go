@@ -117,12 +117,12 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		}
 		p.settings[installation.ExistingTable] = strconv.FormatBool(exists)
 	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
-		return nil, a.withRemedy(s.failure(), "aws cloudformation continue-update-rollback --stack-name "+s.name)
+		return nil, a.withRemedy(a.failure(s), "aws cloudformation continue-update-rollback --stack-name "+s.name)
 	case s.status == stacktypes.StackStatusUpdateFailed:
 		// The failed update was deployed with rollback disabled.
-		return nil, a.withRemedy(s.failure(), "aws cloudformation rollback-stack --stack-name "+s.name)
+		return nil, a.withRemedy(a.failure(s), "aws cloudformation rollback-stack --stack-name "+s.name)
 	case s.status == stacktypes.StackStatusCreateFailed, s.status == stacktypes.StackStatusDeleteFailed:
-		return nil, a.withRemedy(s.failure(), "solotick uninstall")
+		return nil, a.withRemedy(a.failure(s), "solotick uninstall")
 	case semver.Compare(o.Version, installed) < 0 && !o.Downgrade: // a build from a clone counts as older than every release
 		return nil, fmt.Errorf("%s is installed, but this CLI is %s: %w", installed, cmp.Or(o.Version, devel), errDowngrade)
 	case len(unknown) > 0 && !o.Downgrade: // builds from a clone have no version to compare

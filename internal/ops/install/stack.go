@@ -16,6 +16,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/shell"
 )
 
 const (
@@ -55,8 +56,15 @@ func (s stack) version() string {
 	return devel
 }
 
-func (s stack) failure() error {
-	return fmt.Errorf("stack %s is in state %s: %s", s.name, s.status, cmp.Or(s.reason, "see its events in the CloudFormation console"))
+// failure explains the state of a stack whose last operation failed.
+func (a *Account) failure(s stack) error {
+	err := fmt.Errorf("stack %s is in state %s: %s", s.name, s.status, cmp.Or(s.reason, "see its events in the CloudFormation console"))
+	// CloudFormation validates an operation first, and omits the findings from the stack's events.
+	if !strings.Contains(s.reason, "DescribeEvents") {
+		return err
+	}
+	command := shell.Line("aws", "cloudformation", "describe-events", "--stack-name", s.id, "--region", a.region) // the ID outlives the stack
+	return fmt.Errorf("%w\nTo see the validation errors, run this in account %s: %s", err, a.caller.AccountID, command)
 }
 
 // isValidationError reports whether err is a ValidationError that contains text.
@@ -226,7 +234,7 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 	case err != nil:
 		return after, fmt.Errorf("deploy stack %s: %w", s.name, err)
 	case after.status != types.StackStatusCreateComplete && after.status != types.StackStatusUpdateComplete:
-		return after, after.failure()
+		return after, a.failure(after)
 	}
 	return after, nil
 }
@@ -243,7 +251,7 @@ func (a *Account) deleteStack(ctx context.Context, name string) error {
 		return "", err
 	}})
 	if err == nil && after.id != "" {
-		return after.failure()
+		return a.failure(after)
 	}
 	return err
 }

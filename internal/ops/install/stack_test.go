@@ -46,3 +46,27 @@ func TestUpdateThatNeverAppearsIsAnError(t *testing.T) {
 		}
 	})
 }
+
+func TestFailedValidationPrintsCommandThatExplainsIt(t *testing.T) {
+	for reason, wantCommand := range map[string]bool{
+		"Validation failed with 1 error(s). Call DescribeEvents to retrieve the full list of issues.": true,
+		"Access denied": false,
+	} {
+		for _, update := range []bool{false, true} {
+			withFake(t, func(f *fake) {
+				if update {
+					f.check(f.install(f.Context(), Options{Version: "v1.0.0"}))
+				}
+				f.failDeploy, f.failReason = true, reason
+				err := f.install(f.Context(), Options{Version: "v1.1.0"})
+				if err == nil || !strings.Contains(err.Error(), reason) {
+					f.Fatalf("got %v, want the reason %q", err, reason)
+				}
+				command := "aws cloudformation describe-events --stack-name " + *f.stacks[installation.Name].StackId + " --region eu-west-1"
+				if strings.Contains(err.Error(), command) != wantCommand {
+					f.Errorf("update %t: got %v\nwant %t for the command %s", update, err, wantCommand, command)
+				}
+			})
+		}
+	}
+}
