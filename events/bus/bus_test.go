@@ -19,9 +19,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 	"github.com/aws/smithy-go"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/bus"
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
@@ -305,6 +307,7 @@ func TestPublishWithSDKClient(t *testing.T) {
 	b, err := bus.New("main", func() bus.Client {
 		return eventbridge.New(eventbridge.Options{
 			Region: "eu-central-1", BaseEndpoint: aws.String(server.URL), Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""),
+			APIOptions: []func(*middleware.Stack) error{httpclient.PlainBodies},
 		})
 	})
 	if err != nil {

@@ -14,7 +14,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/smithy-go/middleware"
 
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -122,6 +124,7 @@ func newServer(t *testing.T) (*dynamotest.DB, *dynamodb.Client) {
 	t.Cleanup(server.Close)
 	client := dynamodb.New(dynamodb.Options{
 		Region: "us-east-1", BaseEndpoint: aws.String(server.URL), RetryMaxAttempts: 1, HTTPClient: server.Client(),
+		APIOptions:  []func(*middleware.Stack) error{httpclient.PlainBodies},
 		Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""),
 	})
 	if err := dynamotest.CreateTable(t.Context(), client, table, "pk", ""); err != nil {

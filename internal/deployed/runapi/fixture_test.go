@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -63,6 +64,7 @@ func newFixture(t *testing.T, change ...func(*Config)) *fixture {
 func (w *fixture) sdk(path string, change ...func(*dynamodb.Options)) *dynamodb.Client {
 	return w.db.Client(append([]func(*dynamodb.Options){func(o *dynamodb.Options) {
 		o.HTTPClient, o.BaseEndpoint = awshttp.NewBuildableClient(), aws.String(w.server.url+path)
+		o.APIOptions = append(o.APIOptions, httpclient.PlainBodies)
 	}}, change...)...)
 }
 

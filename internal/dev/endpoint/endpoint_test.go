@@ -13,7 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/smithy-go/middleware"
 
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -68,6 +70,7 @@ func TestEndpointRecordsCallsBySender(t *testing.T) {
 			client := func(app string) *dynamodb.Client {
 				return dynamodb.New(dynamodb.Options{
 					Region: Region, BaseEndpoint: aws.String(server.URL), AppID: app,
+					APIOptions:  []func(*middleware.Stack) error{httpclient.PlainBodies},
 					Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
 				})
 			}

@@ -8,7 +8,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/smithy-go/middleware"
 
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -64,6 +66,7 @@ func TestHeldWriteArrivesAfterRelease(t *testing.T) {
 	client := func(app string) *dynamodb.Client {
 		return dynamodb.New(dynamodb.Options{
 			Region: Region, BaseEndpoint: aws.String(server.URL), AppID: app, Retryer: aws.NopRetryer{},
+			APIOptions:  []func(*middleware.Stack) error{httpclient.PlainBodies},
 			Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
 		})
 	}

@@ -14,7 +14,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	awslambda "github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+	"github.com/aws/smithy-go/middleware"
 
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/internal/dev/playground"
 )
 
@@ -27,7 +29,7 @@ func processPage(ctx context.Context, in struct{ Page int }) (int, error) {
 	case os.Getenv("PAGES"):
 		return in.Page, nil
 	}
-	cfg, err := config.LoadDefaultConfig(ctx)
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithAPIOptions([]func(*middleware.Stack) error{httpclient.PlainBodies}))
 	if err != nil {
 		return 0, err
 	}

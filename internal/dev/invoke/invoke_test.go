@@ -20,8 +20,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/repo/awsenv"
@@ -51,7 +53,7 @@ func function(ctx context.Context, input json.RawMessage) (map[string]any, error
 	if strings.Contains(string(input), cmp.Or(os.Getenv("FAILS"), "fail")) {
 		return nil, errors.New("out of luck")
 	}
-	cfg, err := config.LoadDefaultConfig(ctx)
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithAPIOptions([]func(*middleware.Stack) error{httpclient.PlainBodies}))
 	if err != nil {
 		return nil, err
 	}

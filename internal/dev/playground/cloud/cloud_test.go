@@ -23,9 +23,11 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/smithy-go"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/bus"
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -47,7 +49,10 @@ func newAccount(t *testing.T, rule func([]byte)) (*Account, aws.Config) {
 	a := &Account{Lambda: functions, Stack: "local", Rule: rule, Manifest: func() manifest.Manifest { return is }}
 	server := httptest.NewServer(a)
 	t.Cleanup(server.Close)
-	return a, aws.Config{Region: "us-east-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
+	return a, aws.Config{
+		Region: "us-east-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""),
+		APIOptions: []func(*middleware.Stack) error{httpclient.PlainBodies},
+	}
 }
 
 func TestParametersDescribeStack(t *testing.T) {
