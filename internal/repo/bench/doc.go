@@ -16,6 +16,7 @@
 // Request counts, takeover time and billed wait use virtual time, with 10 to 30 ms per
 // request and clocks up to 15 ms apart. Contention, renewal of many leases, the wrapper and
 // SQL pages use real time and need an idle machine. Size, init time, CPU and memory have no goal.
+// The cost of adoption at a cold start is measured only on Linux.
 //
 // The fleet runs the real observer on virtual time, with AWS's default quotas, 75 ms per request to
 // the control plane and 5 ms per request to DynamoDB. It does not measure the observer's CPU time.

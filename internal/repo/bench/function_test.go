@@ -52,6 +52,7 @@ type service struct {
 	mu      sync.Mutex
 	started map[string]time.Time // start time of each execution environment
 	inits   map[string]time.Duration
+	pids    map[string]int
 }
 
 func newService(t *testing.T) (*service, map[string]string) {
@@ -63,7 +64,7 @@ func newService(t *testing.T) (*service, map[string]string) {
 		}
 	}
 	endpoint := httptest.NewServer(unlogged{db})
-	s := &service{t: t, started: map[string]time.Time{}, inits: map[string]time.Duration{}}
+	s := &service{t: t, started: map[string]time.Time{}, inits: map[string]time.Duration{}, pids: map[string]int{}}
 	s.Service = lambda.New(lambda.Options{Observer: s.observe})
 	t.Cleanup(func() {
 		s.Close()
@@ -86,6 +87,7 @@ func (s *service) observe(e lambda.Event) {
 		s.started[e.Environment] = e.Time
 	case lambda.EventInitDone:
 		s.inits[e.Environment] = e.Time.Sub(s.started[e.Environment])
+		s.pids[e.Environment] = e.PID
 	default:
 	}
 }
@@ -98,6 +100,12 @@ func (s *service) init(name string) time.Duration {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+	return s.stop(name, res)
+}
+
+// stop ends the process that returned res, and returns its init time.
+func (s *service) stop(name string, res lambda.Result) time.Duration {
+	s.t.Helper()
 	if err := s.Kill(res.Environment); err != nil {
 		s.t.Fatalf("%s: %v, after response %s", name, err, res.Payload)
 	}

@@ -1,0 +1,124 @@
+//go:build bench && linux
+
+package bench
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+)
+
+// httpRequest is an event from API Gateway, which takes no lock.
+const httpRequest = `{"version": "2.0", "routeKey": "GET /", "rawPath": "/", "headers": {"host": "example.com"}, "requestContext": {"http": {"method": "GET", "path": "/"}}}`
+
+// adoption is an empty function without and with solotick.
+type adoption struct {
+	language       string
+	alone, adopted []string // commands
+}
+
+// addedMiB returns what solotick adds to a figure of the function's first process. With the
+// layer, that process is the wrapper, which runs in addition to the runtime.
+func (a adoption) addedMiB(alone, adopted float64) float64 {
+	if len(a.adopted) > 1 {
+		return adopted
+	}
+	return adopted - alone
+}
+
+// TestAdoption measures what solotick adds to the cold start of an existing function, and to an
+// event that takes no lock.
+func TestAdoption(t *testing.T) {
+	root := t.TempDir()
+	for name, source := range map[string]string{"app.py": emptyHandler, "app.mjs": "export async function handler() {}\n"} {
+		if err := os.WriteFile(filepath.Join(root, name), []byte(source), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wrapper := build(t, "cmd/solotick-wrapper")
+	withLayer := func(language, variable string) adoption {
+		if os.Getenv(variable) == "" {
+			t.Fatalf("%s is not set: run `make bench`", variable)
+		}
+		runtime := append(strings.Fields(os.Getenv(variable)), "app.handler")
+		return adoption{language: language, alone: runtime, adopted: append([]string{wrapper}, runtime...)}
+	}
+	for _, a := range []adoption{
+		withLayer("Python", "RUNTIME_PYTHON"),
+		withLayer("Node.js", "RUNTIME_NODEJS"),
+		{language: "Go", alone: []string{build(t, "internal/repo/bench/nothing")}, adopted: []string{build(t, "internal/repo/bench/wrapped")}},
+	} {
+		a.measure(t, root)
+	}
+}
+
+func (a adoption) measure(t *testing.T, root string) {
+	t.Helper()
+	s, _ := newService(t)
+	// The endpoint has TLS, so that the function loads the root certificates, as it does on Lambda.
+	table := httptest.NewTLSServer(http.NotFoundHandler())
+	defer table.Close()
+	env := map[string]string{"SOLOTICK_SPEC": "{}", "SOLOTICK_LOCK_TABLE": lockTable, "DYNAMODB_ENDPOINT": table.URL}
+	for name, command := range map[string][]string{"alone": a.alone, "adopted": a.adopted} {
+		if err := s.Create(lambda.Function{Name: name, Bootstrap: command[0], Args: command[1:], Root: root, Handler: "app.handler", Env: env, Timeout: time.Minute}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	names, memory := []string{"alone", "adopted"}, map[string][]float64{}
+	cold := samples(scaled(50, 1), names, func(name string) time.Duration {
+		res := s.request(name)
+		memory[name] = append(memory[name], s.residentMiB(res.Environment))
+		return s.stop(name, res) + res.Duration
+	})
+	warm := samples(scaled(1000, 3), names, func(name string) time.Duration { return s.request(name).Duration })
+
+	alone, adopted := median(cold["alone"])/1e6, median(cold["adopted"])/1e6
+	report(t, row{
+		goal: usage, what: "adopted " + a.language + " function, cold start with an HTTP request", verdict: control,
+		measured: fmt.Sprintf("%+.1f ms (%.1f ms without solotick), %+.1f MiB of code, %+.1f MiB of memory", adopted-alone, alone,
+			a.addedMiB(size(t, a.alone[0]), size(t, a.adopted[0])), a.addedMiB(median(memory["alone"]), median(memory["adopted"]))),
+	})
+	report(t, row{
+		goal: usage, what: "adopted " + a.language + " function, warm HTTP request", verdict: control,
+		measured: fmt.Sprintf("%+.2f ms", (median(warm["adopted"])-median(warm["alone"]))/1e6),
+	})
+}
+
+// request sends an HTTP request. An attempt to take a lock would fail it.
+func (s *service) request(name string) lambda.Result {
+	s.t.Helper()
+	res, err := s.Invoke(s.t.Context(), name, []byte(httpRequest))
+	if err != nil || res.FunctionError != "" {
+		s.t.Fatalf("%s: %v, %s", name, err, res.Payload)
+	}
+	return res
+}
+
+var residentKiB = regexp.MustCompile(`VmRSS:\s*(\d+) kB`)
+
+// residentMiB returns the resident memory of an environment's first process.
+func (s *service) residentMiB(environment string) float64 {
+	s.t.Helper()
+	s.mu.Lock()
+	pid := s.pids[environment]
+	s.mu.Unlock()
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	found := residentKiB.FindSubmatch(status)
+	if found == nil {
+		s.t.Fatalf("read the memory of process %d: %v", pid, err)
+	}
+	kib, err := strconv.ParseFloat(string(found[1]), 64)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return kib / 1024
+}
