@@ -32,7 +32,7 @@ variable "files" {
 # Before you set KmsKey, allow kms:Decrypt for every role that uses the lock table with its own
 # policy or a permissions boundary. solotick's policy already allows it.
 variable "parameters" {
-  description = "Stack parameters, such as KmsKey, AlertTopic and AlertEmail. Set ExistingTable to true if an earlier installation left its table"
+  description = "Stack parameters, such as KmsKey, AlertTopic and AlertEmail. Set ExistingTable to true if an earlier installation or a failed apply left its table"
   type        = map(string)
   default     = {}
 }
@@ -86,9 +86,13 @@ resource "aws_cloudformation_stack" "solotick" {
   parameters    = merge(var.parameters, { CodeBucket = var.bucket })
   depends_on    = [aws_s3_object.code, terraform_data.verify]
 
+  # A stack that failed to create must be replaced, which prevent_destroy would forbid.
+  on_failure = "DELETE"
+
   # Remove the stack with `solotick uninstall`, which first checks that no function uses it.
   lifecycle {
     prevent_destroy = true
+    ignore_changes  = [on_failure] # a change would replace an existing stack
   }
 }
 

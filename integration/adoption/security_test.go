@@ -12,6 +12,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 )
 
@@ -87,8 +88,17 @@ func TestSecurityExample(t *testing.T) {
 	}
 
 	settings := map[string]string{"KmsKey": keys["First"], "AlertTopic": topic}
-	if out, err := apply(settings); err != nil || !strings.Contains(out, "passed: alarms can publish") {
-		t.Fatalf("got %v, want a deployment after the tests", err)
+	// The first apply fails, because the name of the stack's bus is taken. That must not block the next apply.
+	buses := eventbridge.NewFromConfig(a.cfg)
+	_, err = buses.CreateEventBus(t.Context(), &eventbridge.CreateEventBusInput{Name: aws.String("solotick")})
+	a.check(err)
+	if out, err := apply(settings); err == nil || !strings.Contains(out, "passed: alarms can publish") || !strings.Contains(out, "already exists") {
+		t.Fatalf("got %v, want the stack to fail after the tests", err)
+	}
+	_, err = buses.DeleteEventBus(t.Context(), &eventbridge.DeleteEventBusInput{Name: aws.String("solotick")})
+	a.check(err)
+	if _, err := apply(settings); err != nil {
+		t.Fatalf("got %v, want a deployment after the cause is removed", err)
 	}
 	a.deploy("terraform", true)
 	a.wantTableKey(function, keys["First"])
