@@ -253,7 +253,7 @@ func TestExpiredCredentialsEndTheEnvironment(t *testing.T) {
 		_, _ = io.WriteString(w, `{"__type": "com.amazon.coral.service#ExpiredTokenException"}`)
 	}))
 	t.Cleanup(db.Close)
-	f := adopted(t, time.Minute, "DYNAMODB_ENDPOINT="+db.URL)
+	f := adopted(t, 15*time.Second, "DYNAMODB_ENDPOINT="+db.URL) // the run retries for half of its timeout
 	f.MustFail(scheduled("a", 1, ""), "OutcomeError", "ExpiredTokenException")
 	f.Await("the process to exit", ofKind(lambda.EventExited))
 	mustEcho(t, f, httpEvent)
