@@ -51,5 +51,5 @@ func destinationProblems(ctx context.Context, cfg aws.Config, f *discovery.Funct
 		cases = "duplicate and skipped ticks"
 	}
 	return []discovery.Problem{{Code: "destination", Warning: true, Text: "with solotick, its on-success destination " + destination + " also receives " + cases +
-		`: to start another function after each completed tick, set "after" in that function's SOLOTICK_SPEC instead`}}
+		`, and no tick that "solotick run" starts: to start another function after each completed tick, set "after" in that function's SOLOTICK_SPEC instead`}}
 }
