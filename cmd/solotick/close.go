@@ -15,6 +15,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // closeWork implements progress --close.
@@ -32,12 +33,12 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j healt
 	if err != nil {
 		return change.Changed{}, fmt.Errorf("--tick: %w", err)
 	}
+	if j.CatchesUp() {
+		last = newestTickIn(state, first, last)
+	}
 	done, err := change.Close(ctx, client, edit, first, last)
 	switch {
 	case errors.Is(err, health.ErrUseSkip):
-		if unfinished := state.Unfinished(); unfinished.Truncate(time.Minute).Equal(last.Truncate(time.Minute)) {
-			last = unfinished // a rule's tick includes a second
-		}
 		skip := t.commandLine("progress", name, "--skip", "--tick", last.UTC().Format(time.RFC3339Nano), "--reason", f.reason)
 		err = fmt.Errorf("%w. To skip all work up to that tick, run `%s`", err, skip)
 	case errors.Is(err, health.ErrNothingToClose):
@@ -82,4 +83,19 @@ func ticksToClose(ctx context.Context, client *operator.Client, j health.Job, te
 		last = now
 	}
 	return first.UTC(), last.UTC(), err
+}
+
+// newestTickIn shortens a range that extends past the last completed tick, so that it ends at a tick
+// that the lock knows. Otherwise the advice would be to skip time that is not yet due.
+func newestTickIn(s control.State, first, last time.Time) time.Time {
+	if !last.Truncate(time.Minute).After(s.Tick) {
+		return last
+	}
+	end := operator.EndOfPrecision(last) // a rule's tick includes a second
+	for _, tick := range []time.Time{s.Unfinished(), s.Tick} {
+		if !tick.Before(first) && !tick.After(end) {
+			return tick
+		}
+	}
+	return last
 }

@@ -105,10 +105,11 @@ func TestCloseOfUnfinishedTickPointsToSkip(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation.Installation) {
 				failTicks(s, f, 1)
+				s.Want(exitCannotRun, closeExport+"today..today", "--skip --tick 2000-01-03T03:00:07Z")
 				out := s.Want(exitCannotRun, closeExport+"03:00", "--skip")
 				s.Want(exitOK, strings.Split(out.Stderr, "`")[1])
 				s.Want(exitOK, "status export", "not covered")
-				s.Want(exitOK, closeExport+"03:00")
+				s.Want(exitOK, closeExport+"today..today")
 				s.Want(exitOK, "status export --check")
 				client, jobs := s.Client("export")
 				if r, err := client.Report(s.Context(), jobs[0]); err != nil || !r.Unfinished().Empty() {
