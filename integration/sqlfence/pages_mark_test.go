@@ -3,6 +3,7 @@ package sqlfence_test
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"testing"
 	"time"
@@ -110,6 +111,20 @@ func TestSQLPagesResumesUndoneTickExactly(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSQLPagesKeepsFinishedLoopAfterSkip(t *testing.T) {
+	withCounter(t, func(c counter) {
+		c.want(singleton.Failed, c.then(failingStep), singletontest.At(firstTick))
+		_, err := c.controls.Skip(c.T.Context(), c.look(billing.Name), firstTick)
+		c.must(err)
+		c.Finish(billing, c.failingAt(-1), singletontest.At(firstTick.Add(time.Hour)))
+		parsesCursor := func(_ context.Context, run *singleton.Run) error {
+			return json.Unmarshal([]byte(run.Cursor), new(map[string]any))
+		}
+		c.want(singleton.Completed, c.then(parsesCursor), events.Tick{Time: firstTick, Force: true, Rerun: "r1"})
+		c.wantWritten("0123456789 0123456789")
+	})
 }
 
 // The final handler uses the row of the main handler before the lock item lists the tick as undone.
