@@ -112,9 +112,13 @@ func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 		f.Alias = "live"
 	}
 	s.Deploy(f)
-	i.grace = s.Job("report").Takes
+	graceOf := func(name string) time.Duration {
+		j := s.Job(name)
+		return max(j.Takes, j.Spec.FinishWithin)
+	}
+	i.grace = graceOf("report")
 	if i.source != f {
-		i.grace += s.Job("import").Takes
+		i.grace += graceOf("import")
 	}
 	return i
 }

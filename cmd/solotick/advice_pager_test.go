@@ -18,6 +18,7 @@ import (
 //   - During a table outage, the observer cannot store an incident. It must raise the table's alarm instead.
 //   - A pause is deliberate, and a disabled trigger pages at the next check without a lost tick.
 //   - A function that no longer uses solotick in $LATEST has been uninstalled.
+//   - The observer can start an undelivered tick of a long job itself.
 //   - Ticks with skipped items, ignored errors or work left are completed.
 var stopsTicks = []string{"fail", "lost events", "kill", "timeout", "init", "undelivered", "delete", "rollback"}
 
@@ -72,6 +73,7 @@ func (w pagerWatch) check() {
 		if w.wasQuiet && len(missing) == 0 && len(pages) > 0 && !w.overtakes() {
 			w.Errorf("pager: Lambda's retry completed every tick, but got the page %s", pages[0].Summary)
 		}
+	case w.cause == "undelivered" && w.isDone(simulation.Due{At: w.firstTick}):
 	case slices.Contains(stopsTicks, w.cause) && !time.Now().Before(w.deadline) && !w.wasOpen:
 		if len(pages) == 0 || pages[0].At.After(w.deadline) {
 			w.Errorf("pager: no incident by %s for the tick %s", w.deadline, w.firstTick)

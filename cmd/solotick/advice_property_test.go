@@ -255,8 +255,8 @@ func (o *onCall) closeWhatRan(step adviceStep) (outdated bool) {
 	return outdated
 }
 
-func (o *onCall) isDone(d simulation.Due) bool {
-	least, _ := o.Effects(o.job, d.At)
+func (i *incident) isDone(d simulation.Due) bool {
+	least, _ := i.Effects(i.job, d.At)
 	return least > 0
 }
 

@@ -46,7 +46,7 @@ func (c Cadence) period(idle time.Duration) time.Duration {
 func (s *Installation) runClock() {
 	times := dueTimes{}
 	for minute := time.Now().UTC().Truncate(time.Minute).Add(time.Minute); wait.For(s.ctx, time.Until(minute)); minute = minute.Add(time.Minute) {
-		for _, t := range s.triggers() {
+		for _, t := range s.withDeleted(s.triggers()) {
 			if times.isDue(t, minute) {
 				s.onDue(t, minute)
 			}

@@ -20,7 +20,7 @@ var ErrDown = errors.New("the database is down")
 // Due is a time at which a function's trigger was due.
 type Due struct {
 	At  time.Time
-	Off bool // the trigger was disabled or outside its dates
+	Off bool // the trigger was disabled, deleted or outside its dates
 }
 
 // String returns the time.

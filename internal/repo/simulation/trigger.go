@@ -37,6 +37,20 @@ func (s *Installation) triggers() (all []timer) {
 	return all
 }
 
+// withDeleted adds a disabled timer for each deployed function that has lost its trigger, because its work is
+// still due.
+func (s *Installation) withDeleted(all []timer) []timer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.functions {
+		targets := func(t timer) bool { return t.target == f.Name || t.target == f.Target() }
+		if f.Schedule != "" && !slices.ContainsFunc(all, targets) {
+			all = append(all, timer{target: f.Name, expression: f.Schedule})
+		}
+	}
+	return all
+}
+
 func newTimer(resource, target accounttest.Object) timer {
 	t := timer{
 		Source: trigger.Source{ARN: text(resource["Arn"]), Input: text(target["Input"])},
