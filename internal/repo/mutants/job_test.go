@@ -11,12 +11,12 @@ func jobMutants() []mutant {
 // TestEveryRowIsHandledOnce must detect them.
 func rowMutants() []mutant {
 	return []mutant{
-		one("a partition uses the deployed count", "singleton/work.go", "max(p.Parts.Count, 1)", "max(min(p.Parts.Count, 1)*p.Spec.Partitions, 1)"),
+		one("a partition uses the deployed count", "singleton/internal/plan/plan.go", "max(p.Parts.Count, 1)", "max(min(p.Parts.Count, 1)*p.Spec.Partitions, 1)"),
 		one("a completed partition runs again", "singleton/internal/plan/claim.go", "&& !c.Delivery.Force }", "&& !c.Delivery.Force && !c.Delivery.Partitioned }"),
 		one("a tick closes with unfinished partitions", "singleton/admit.go", "err == nil && !wire.Completed(item, claim.Open.Tick)", "false"),
 		one("partition tokens ignore the opening token", "singleton/internal/plan/admit.go", "max(p.Cursor.Open.Floor, token)", "0 * token"),
 		one("the closing token ignores partition tokens", "singleton/admit.go", "return slices.Max(tokens),", "return 0 * slices.Max(tokens),"),
-		one("a later tick inherits the cursor", "singleton/internal/plan/plan.go", "p.Next = newest", "p.Tick = newest"),
+		one("a later tick inherits the cursor", "singleton/internal/plan/plan.go", "p.Next = newest\n\t}\n\treturn p, nil", "p.Tick = newest\n\t}\n\treturn p, nil"),
 		one("failures move the start of the first interval", "singleton/internal/plan/plan.go", "!stored.IsZero() && stored.Before(p.Since)", "!stored.IsZero() && false"),
 		one("a resumed interval forgets its gap", "singleton/internal/plan/plan.go", "= c.Since, c.GapFrom", "= c.Since, time.Time{}"),
 	}
@@ -53,7 +53,7 @@ func tickMutants() []mutant {
 		one("an acquire forgets the cursor", "singleton/extension.go", "\tadd.Delete(lockkit.AttrStop) //", "\tadd.Delete(lockkit.AttrStop)\n\tadd.Delete(lockkit.AttrCursor)\n\t//"),
 		one("an interval begins after the last completed tick", "singleton/internal/plan/plan.go", "= Ordinary, done,", "= Ordinary, done.Add(time.Minute),"),
 		one("an interval begins before the last completed tick", "singleton/internal/plan/plan.go", "= Ordinary, done,", "= Ordinary, done.Add(-time.Minute),"),
-		one("a run does not get the cursor", "singleton/internal/plan/plan.go", "p.Cursor, p.InLoop = c.Data,", `p.Cursor, p.InLoop = "",`),
+		one("a run does not get the cursor", "singleton/internal/plan/plan.go", "p = p.inherit(c)\n", "p = p.inherit(c)\n\tp.Cursor = \"\"\n"),
 		one("unfinished newer tick is ignored", "singleton/internal/plan/plan.go", "!stored.Tick.After(done) {", "!stored.Tick.After(done) || stored.Tick.After(newest) {"),
 		one("a run gives up on a dead holder too early", "singleton/acquire.go", "clock.AfterFunc(c.lease+c.locks", "clock.AfterFunc(c.lease/2-c.spec.ContendMargin+c.locks"),
 		one("run gives up after the first poll", "singleton/policy.go", "	p.alive = p.alive || s.Alive\n", "	p.alive, s.Alive = true, true\n"),
