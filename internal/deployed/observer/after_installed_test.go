@@ -31,6 +31,7 @@ func (s *exportJob) complete(name string, tick time.Time) {
 }
 
 func TestDiscoveredJobRunsAfterUpstreamJob(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h","after":"import"}`, func(s *exportJob) {
 		s.addUpstream("import")
 		time.Sleep(50 * time.Minute)
@@ -52,6 +53,7 @@ func TestDiscoveredJobRunsAfterUpstreamJob(t *testing.T) {
 }
 
 func TestDiscoveredJobRunsOnceAfterRulesThatFireAtDifferentSeconds(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h","after":"import,rates"}`, func(s *exportJob) {
 		s.addUpstream("import", "rates")
 		s.poll(0)
@@ -68,6 +70,7 @@ func TestDiscoveredJobRunsOnceAfterRulesThatFireAtDifferentSeconds(t *testing.T)
 }
 
 func TestDiscoveredJobStartsWithTickCompletedAfterItsDeployment(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		deployed time.Duration // after the upstream tick, whose run ends at three minutes
 		pages    int
@@ -92,6 +95,7 @@ func TestDiscoveredJobStartsWithTickCompletedAfterItsDeployment(t *testing.T) {
 }
 
 func TestDiscoveredJobStartsWithTickCoveredAfterItsDeployment(t *testing.T) {
+	t.Parallel()
 	// The export is due at 00:30, and is deployed just before the last upstream tick.
 	for last, pages := range map[time.Duration]int{time.Hour: exportPages, 2 * time.Hour: 0} {
 		inExportJob(t, `{"finishWithin":"1h","after":"import","schedule":"cron(30 0 * * ? *)"}`, func(s *exportJob) {
@@ -110,6 +114,7 @@ func TestDiscoveredJobStartsWithTickCoveredAfterItsDeployment(t *testing.T) {
 }
 
 func TestDiscoveredJobWithInvalidAfterGetsNoTicks(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h","after":"import"}`, func(s *exportJob) {
 		s.addUpstream("import")
 		s.Account.Adopted("import") // without finishWithin

@@ -26,6 +26,7 @@ func importAndReport(within time.Duration) []job.Spec {
 }
 
 func TestAfterStartsSoonAfterUpstreamCompletes(t *testing.T) {
+	t.Parallel()
 	const takes = 3*time.Minute + 25*time.Second // ends just after a check
 	for name, limit := range map[string]time.Duration{"event": 5 * time.Second, "event lost": 2 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
@@ -51,6 +52,7 @@ func TestAfterStartsSoonAfterUpstreamCompletes(t *testing.T) {
 }
 
 func TestAfterStartsWithFirstTickCompletedAfterDeployment(t *testing.T) {
+	t.Parallel()
 	for deployed, want := range map[time.Duration]int{-time.Minute: 1, 30 * time.Second: 1, 2 * time.Minute: 0} {
 		inPipeline(t, importAndReport(0), func(p *pipeline) {
 			p.locked(func() { p.deployedAt = deployed })
@@ -66,6 +68,7 @@ func TestAfterStartsWithFirstTickCompletedAfterDeployment(t *testing.T) {
 }
 
 func TestAfterIgnoresUpstreamRerun(t *testing.T) {
+	t.Parallel()
 	inPipeline(t, importAndReport(0), func(p *pipeline) {
 		p.locked(func() { p.deployedAt = 20 * time.Minute })
 		p.suffer(observerDown, -time.Hour, 30*time.Minute)
@@ -78,6 +81,7 @@ func TestAfterIgnoresUpstreamRerun(t *testing.T) {
 }
 
 func TestAfterRejectsRerunWithUnknownStart(t *testing.T) {
+	t.Parallel()
 	inPipeline(t, importAndReport(0), func(p *pipeline) {
 		until(30 * time.Minute)
 		_, err := p.call(p.spec("report"), p.encode(events.Tick{Time: night, Force: true}))
@@ -92,6 +96,7 @@ func TestAfterRejectsRerunWithUnknownStart(t *testing.T) {
 }
 
 func TestAfterAllowsForUpstreamWindow(t *testing.T) {
+	t.Parallel()
 	const window = 30 * time.Minute
 	report := follower("report", "import", "")
 	report.FinishWithin = 10 * time.Minute
@@ -116,6 +121,7 @@ func TestAfterAllowsForUpstreamWindow(t *testing.T) {
 }
 
 func TestAfterRejectsTickAheadOfUpstream(t *testing.T) {
+	t.Parallel()
 	inPipeline(t, importAndReport(0), func(p *pipeline) {
 		until(30 * time.Minute)
 		_, err := p.call(p.spec("report"), p.encode(events.Tick{Time: night.Add(time.Minute), Force: true}))
@@ -126,6 +132,7 @@ func TestAfterRejectsTickAheadOfUpstream(t *testing.T) {
 }
 
 func TestAfterGivesDisabledJobNoTicks(t *testing.T) {
+	t.Parallel()
 	inPipeline(t, importAndReport(0), func(p *pipeline) {
 		p.locked(func() { p.disabled = "report" })
 		if until(3 * time.Hour); len(p.invocationsOf("report"))+len(p.alertsSince(0)) > 0 {
@@ -135,6 +142,7 @@ func TestAfterGivesDisabledJobNoTicks(t *testing.T) {
 }
 
 func TestAfterAlertNamesUpstreamCause(t *testing.T) {
+	t.Parallel()
 	failing := func(p *pipeline) {
 		p.setWork(func(_ context.Context, name string) error { return map[string]error{"import": errDown}[name] })
 	}
@@ -170,6 +178,7 @@ func TestAfterAlertNamesUpstreamCause(t *testing.T) {
 }
 
 func TestAfterRecordsUpstreamGap(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		cron    string
 		skipped time.Duration // the import's last skipped tick
@@ -195,6 +204,7 @@ func TestAfterRecordsUpstreamGap(t *testing.T) {
 
 // The second gap replaces the first on the import's item, and the rerun then removes the second.
 func TestAfterRecordsUpstreamGapThatWasReplacedDuringPause(t *testing.T) {
+	t.Parallel()
 	inPipeline(t, importAndReport(0), func(p *pipeline) {
 		p.locked(func() { p.checkEvery = overdue.Every })
 		until(30 * time.Minute)
@@ -218,6 +228,7 @@ func TestAfterRecordsUpstreamGapThatWasReplacedDuringPause(t *testing.T) {
 
 // An observer that predates After requires a valid schedule before it starts a missed tick.
 func TestAfterEntryHasNoValidSchedule(t *testing.T) {
+	t.Parallel()
 	entry := overdue.NewJob(follower("report", "import", everyHour), 0, false)
 	if _, err := schedule.Parse(entry.Schedule, ""); err == nil || entry.Schedule == "" {
 		t.Errorf("schedule %q: an older observer would start the job's ticks, or check no job", entry.Schedule)
@@ -228,6 +239,7 @@ func TestAfterEntryHasNoValidSchedule(t *testing.T) {
 // faults. No job may run ahead of its upstream jobs. Each job must catch up, and must cover each
 // row once or record a gap. It must also record a gap for each row that an upstream job lacks.
 func TestAfterProperties(t *testing.T) {
+	t.Parallel()
 	first := seed.First(t)
 	for i := range uint64(2 * seed.Rounds(t)) {
 		n := first + i

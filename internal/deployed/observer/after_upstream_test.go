@@ -10,6 +10,7 @@ import (
 )
 
 func TestAfterUsesTimeZoneOfSchedule(t *testing.T) {
+	t.Parallel()
 	report := follower("report", "import", "cron(0 4 * * ? *)")
 	report.TimeZone = "Europe/Berlin" // 04:00 is 03:00 UTC, an hour after the first tick
 	inPipeline(t, []job.Spec{source("import", 0), report}, func(p *pipeline) {
@@ -22,6 +23,7 @@ func TestAfterUsesTimeZoneOfSchedule(t *testing.T) {
 }
 
 func TestAfterAlertsIfUpstreamIsPausedDuringItsTick(t *testing.T) {
+	t.Parallel()
 	inPipeline(t, importAndReport(3*time.Hour), func(p *pipeline) {
 		p.locked(func() { p.checkEvery = 5 * time.Minute })
 		p.setWork(func(context.Context, string) error { return errDown })

@@ -93,6 +93,7 @@ func hourlyReport() (*accounttest.Account, job.Spec) {
 }
 
 func TestEachChangeSendsOneAlert(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a, spec := hourlyReport()
 		m := w.monitor(a)
@@ -127,6 +128,7 @@ func TestEachChangeSendsOneAlert(t *testing.T) {
 }
 
 func TestFailedListingKeepsMonitoring(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a, _ := hourlyReport()
 		m := w.monitor(a)
@@ -140,6 +142,7 @@ func TestFailedListingKeepsMonitoring(t *testing.T) {
 }
 
 func TestStackAlertSurvivesFailedPublish(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.New(), overdue.NewJob(weekly, 0, false))
 		m.poll(0)
@@ -155,6 +158,7 @@ func TestStackAlertSurvivesFailedPublish(t *testing.T) {
 }
 
 func TestTicklessJobIsMonitoredByItsRuns(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a := accounttest.New()
 		a.Adopted("purge", `SOLOTICK_INPUTS=["`+accounttest.Secret+`"]`)
@@ -173,6 +177,7 @@ func TestTicklessJobIsMonitoredByItsRuns(t *testing.T) {
 }
 
 func TestOutageOfLargeAccountSendsSummary(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.Large())
 		m.poll(0)
@@ -185,6 +190,7 @@ func TestOutageOfLargeAccountSendsSummary(t *testing.T) {
 }
 
 func TestIncompleteCheckStillReportsFailure(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.New(), overdue.NewJob(weekly, 0, false))
 		w.o.History, _ = history.New(w.client, history.Config{Table: "missing", PartitionKey: "pk", SortKey: "sk"})
@@ -196,6 +202,7 @@ func TestIncompleteCheckStillReportsFailure(t *testing.T) {
 }
 
 func TestFirstTriggerIsNotADisappearance(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a := accounttest.New()
 		a.Adopted("report")
@@ -210,6 +217,7 @@ func TestFirstTriggerIsNotADisappearance(t *testing.T) {
 }
 
 func TestConcurrentPollsSendOneAlert(t *testing.T) {
+	t.Parallel()
 	for _, offset := range []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond} {
 		inWorld(t, func(w *world) {
 			a, spec := hourlyReport()
@@ -233,6 +241,7 @@ func TestConcurrentPollsSendOneAlert(t *testing.T) {
 }
 
 func TestStalePollDoesNotRepeatAlert(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		j := overdue.NewJob(weekly, 0, false)
 		m := w.monitor(accounttest.New(), j)
@@ -248,6 +257,7 @@ func TestStalePollDoesNotRepeatAlert(t *testing.T) {
 }
 
 func TestLongestJobNameAlertsOnce(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		spec := weekly
 		spec.Name = strings.Repeat("n", 2043)
@@ -260,6 +270,7 @@ func TestLongestJobNameAlertsOnce(t *testing.T) {
 }
 
 func TestTriggerThatBypassesLockIsNamed(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a := accounttest.New()
 		a.Adopted("tenants", `SOLOTICK_INPUTS=["north", "`+accounttest.Secret+`"]`)
@@ -277,6 +288,7 @@ func TestTriggerThatBypassesLockIsNamed(t *testing.T) {
 }
 
 func TestUnreadScheduleIsNotADisappearance(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a := accounttest.New()
 		a.Adopted("report")

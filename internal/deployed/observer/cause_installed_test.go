@@ -15,6 +15,7 @@ import (
 )
 
 func TestNewFailureAfterSkipOrResumeAlertsAgain(t *testing.T) {
+	t.Parallel()
 	for name, act := range map[string]func(*stepped, health.Job){
 		"skip":          func(f *stepped, j health.Job) { f.skip(j, hour) },
 		"pause expires": func(f *stepped, j health.Job) { f.pause(j, 5*minute) },
@@ -48,6 +49,7 @@ func TestNewFailureAfterSkipOrResumeAlertsAgain(t *testing.T) {
 }
 
 func TestFailureAfterSkipAlertsIfSkipPrecededFirstCheck(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		j := f.adopt(hourlyCron)
 		f.fire(j, 0, nil)
@@ -61,6 +63,7 @@ func TestFailureAfterSkipAlertsIfSkipPrecededFirstCheck(t *testing.T) {
 }
 
 func TestGapAlertsOnceUnlessOperatorCausedIt(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		during func(*stepped, health.Job)
 		want   []string
@@ -98,6 +101,7 @@ func TestGapAlertsOnceUnlessOperatorCausedIt(t *testing.T) {
 }
 
 func TestSkipAfterThousandFailuresIsNotDroppedData(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		f.Account.Go("export", `{"name":"export","timeout":"30s","lease":"5s"}`)
 		f.Account.Rule("due", "cron(* * * * ? *)", "export", "")
@@ -118,6 +122,7 @@ func TestSkipAfterThousandFailuresIsNotDroppedData(t *testing.T) {
 }
 
 func TestInvalidHistoryEntryInGapDoesNotFailCheck(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		f.Account.Go("export", `{"name":"export","timeout":"30s","lease":"5s","catchUp":"90m"}`)
 		f.Account.Rule("due", hourlyCron, "export", "")
@@ -135,6 +140,7 @@ func TestInvalidHistoryEntryInGapDoesNotFailCheck(t *testing.T) {
 }
 
 func TestGapAtEveryTickAlertsDaily(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		f.Account.Go("export", `{"name":"export","timeout":"30s","lease":"5s","catchUp":"1h"}`)
 		f.Account.Rule("due", "cron(0 2/6 * * ? *)", "export", "")

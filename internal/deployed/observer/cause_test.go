@@ -14,6 +14,7 @@ import (
 )
 
 func TestRepeatedFailureAndRecoveryShareEventKey(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		spec := r.add("export", "data")
 		r.check()
@@ -35,6 +36,7 @@ func TestRepeatedFailureAndRecoveryShareEventKey(t *testing.T) {
 }
 
 func TestMissedTicksOpenNoIncident(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		spec := r.add("export", "data")
 		r.check()
@@ -54,6 +56,7 @@ func TestMissedTicksOpenNoIncident(t *testing.T) {
 }
 
 func TestLongJobThatFailsAfterResumeAlertsAgain(t *testing.T) {
+	t.Parallel()
 	for _, what := range []trouble{databaseDown, initCrashes} {
 		inStack(t, function{spec: nightly(20*hour, 0), work: paged(5, second, outage(0, day))}, func(s *stack) {
 			s.suffer(what, 0, day)
@@ -69,6 +72,7 @@ func TestLongJobThatFailsAfterResumeAlertsAgain(t *testing.T) {
 
 // A stack with per-job alarms, such as the standalone template's, counts the line "job overdue".
 func TestGapRaisesJobAlarmOnce(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		spec := job.Spec{Name: "report", Schedule: hourlyCron, Timeout: minute, CatchUp: 90 * minute}
 		w.pollJob(spec, false)

@@ -19,6 +19,7 @@ import (
 )
 
 func TestDiscoveredJobIsContinued(t *testing.T) {
+	t.Parallel()
 	for spec, partitions := range map[string]int{
 		`{"finishWithin":"1h"}`: 0, `{"finishWithin":"1h","partitions":4}`: 4, `{"name":"export","timeout":"1m","finishWithin":"1h","partitions":2}`: 2,
 	} {
@@ -37,6 +38,7 @@ func TestDiscoveredJobIsContinued(t *testing.T) {
 }
 
 func TestContinuationInvokesAlias(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		s.target = "export:live"
 		s.Account.Go(s.target, s.spec)
@@ -47,6 +49,7 @@ func TestContinuationInvokesAlias(t *testing.T) {
 }
 
 func TestEventFromUnknownJobPromptsOneDiscovery(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h","partitions":2}`, func(s *exportJob) {
 		for _, name := range []string{"other", accounttest.FunctionARN + "export"} { // these locks have no unfinished tick
 			s.Must(s.Publish(s.Context(), events.RunEnded{Header: events.Header{Job: name, RunID: "1", At: time.Now()}, Outcome: "continued"}))
@@ -63,6 +66,7 @@ func TestEventFromUnknownJobPromptsOneDiscovery(t *testing.T) {
 }
 
 func TestEveryMinuteCheckContinuesWithoutDiscovery(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		s.poll(0)
 		s.RestartObserver()
@@ -82,6 +86,7 @@ func TestEveryMinuteCheckContinuesWithoutDiscovery(t *testing.T) {
 }
 
 func TestMissingTagIsNamedInAlert(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		tags := s.Account.Functions["export"]["Tags"]
 		delete(s.Account.Functions["export"], "Tags")
@@ -104,6 +109,7 @@ func TestMissingTagIsNamedInAlert(t *testing.T) {
 }
 
 func TestRemovedTriggerOfUnfinishedTickAlerts(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		s.poll(0)
 		s.loseNext = true
@@ -119,6 +125,7 @@ func TestRemovedTriggerOfUnfinishedTickAlerts(t *testing.T) {
 }
 
 func TestFailedDiscoveryKeepsContinuing(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		s.poll(0)
 		s.loseNext = true
@@ -131,6 +138,7 @@ func TestFailedDiscoveryKeepsContinuing(t *testing.T) {
 }
 
 func TestUndeliveredTickNeedsEnabledTrigger(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		change func(*accounttest.Account)
 		alerts []string
@@ -156,6 +164,7 @@ func TestUndeliveredTickNeedsEnabledTrigger(t *testing.T) {
 // Lambda can queue a throttled function's event for hours, and a rule fires at any second of its
 // minute.
 func TestLateRuleEventDoesNotRepeatTickThatObserverStarted(t *testing.T) {
+	t.Parallel()
 	for _, second := range []time.Duration{0, 10 * time.Second, 59 * time.Second} {
 		inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 			due := time.Now().Truncate(time.Hour).Add(time.Hour)
@@ -172,6 +181,7 @@ func TestLateRuleEventDoesNotRepeatTickThatObserverStarted(t *testing.T) {
 // An installation of an earlier release has no permission to invoke functions or to update locks,
 // and does not set the variable.
 func TestOlderInstallationTemplateOnlyMonitors(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		delete(s.Env, installation.TagVariable)
 		s.RestartObserver()
@@ -185,6 +195,7 @@ func TestOlderInstallationTemplateOnlyMonitors(t *testing.T) {
 }
 
 func TestNewJobsShareOneDiscovery(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		s.poll(0)
 		invoked := map[string]int{}

@@ -21,6 +21,7 @@ func (f *stepped) dueReasons() (reasons []string) {
 }
 
 func TestDueTickIsNotRunWithinFlexibleWindow(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		f.Account.Adopted("export")
 		f.Account.Schedule("due", nightlyCron, "export", "")["FlexibleTimeWindow"] = accounttest.Object{"Mode": "FLEXIBLE", "MaximumWindowInMinutes": 60}
@@ -38,6 +39,7 @@ func TestDueTickIsNotRunWithinFlexibleWindow(t *testing.T) {
 }
 
 func TestDueTickIsNotRunWhileItWaitsForLock(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		j := f.adopt(nightlyCron)
 		f.fire(j, 0, nil)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestAfterIgnoresDueTimesBeforeUpstreamScheduleChange(t *testing.T) {
+	t.Parallel()
 	report := follower("report", "import", "")
 	report.FinishWithin = 10 * time.Minute
 	inPipeline(t, []job.Spec{source("import", time.Hour), report}, func(p *pipeline) {
@@ -30,6 +31,7 @@ func TestAfterIgnoresDueTimesBeforeUpstreamScheduleChange(t *testing.T) {
 }
 
 func TestAfterRoundsManualUpstreamTickToSharedCron(t *testing.T) {
+	t.Parallel()
 	specs := []job.Spec{source("import", time.Hour), source("rates", 0), follower("report", "import, rates", "")}
 	inPipeline(t, specs, func(p *pipeline) {
 		p.setWork(func(ctx context.Context, name string) error {
@@ -47,6 +49,7 @@ func TestAfterRoundsManualUpstreamTickToSharedCron(t *testing.T) {
 
 // A walk of every path would not finish, and neither would a text that lists them.
 func TestAlertsOfDensePipelineStayShort(t *testing.T) {
+	t.Parallel()
 	specs, after := []job.Spec{source("import", time.Hour)}, "import"
 	for stage := range 20 {
 		var names []string
@@ -70,6 +73,7 @@ func TestAlertsOfDensePipelineStayShort(t *testing.T) {
 }
 
 func TestPartitionsThatWaitForConcurrencyAreNotFailing(t *testing.T) {
+	t.Parallel()
 	simulate(t, func(ctx context.Context, s *stack) {
 		s.fn.spec = job.Spec{Name: jobName, Schedule: "cron(0 2 * * ? *)", Timeout: 15 * time.Minute, FinishWithin: 6 * time.Hour, Partitions: 4}
 		s.fn.work = func(ctx context.Context, _ *singleton.Run) error { return sleep(ctx, 8*time.Minute) }

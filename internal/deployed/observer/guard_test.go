@@ -49,6 +49,7 @@ func (s *exportJob) completeTick() {
 }
 
 func TestUndeliveredTickNeedsRunSinceDeployment(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		given   func(*exportJob)
 		started bool
@@ -82,6 +83,7 @@ func TestUndeliveredTickNeedsRunSinceDeployment(t *testing.T) {
 }
 
 func TestUnfinishedTickGetsOneInvocationAfterRollback(t *testing.T) {
+	t.Parallel()
 	for name, spec := range map[string]string{"plain": `{"finishWithin":"6h"}`, "partitions": `{"finishWithin":"6h","partitions":3}`} {
 		for when, discovered := range map[string]bool{"before discovery": false, "after discovery": true} {
 			t.Run(name+" "+when, func(t *testing.T) {
@@ -109,6 +111,7 @@ func TestUnfinishedTickGetsOneInvocationAfterRollback(t *testing.T) {
 }
 
 func TestUnfinishedTickContinuesAfterAliasMovesBack(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"6h"}`, func(s *exportJob) {
 		s.target = "export:live"
 		s.Account.Go(s.target, s.spec)["Timeout"] = 60
@@ -145,6 +148,7 @@ func (s *exportJob) addFollower() (invocations *int) {
 }
 
 func TestAfterTickGetsOneInvocationWithoutRun(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"6h"}`, func(s *exportJob) {
 		invocations := s.addFollower()
 		s.completeTick()
@@ -165,6 +169,7 @@ func TestAfterTickGetsOneInvocationWithoutRun(t *testing.T) {
 }
 
 func TestAfterJobWithoutRunAlerts(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"6h"}`, func(s *exportJob) {
 		invocations := s.addFollower()
 		s.Account.Functions["report"]["Tags"] = s.Account.Functions["export"]["Tags"]

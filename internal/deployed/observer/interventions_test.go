@@ -10,6 +10,7 @@ import (
 )
 
 func TestFailureAfterCursorEditAlertsAgain(t *testing.T) {
+	t.Parallel()
 	simulation.Run(t, simulation.Options{}, func(s *simulation.Installation) {
 		s.Deploy(&simulation.Function{Name: "export", Spec: `{"finishWithin":"3h"}`, Schedule: nightlyCron, Fails: true})
 		s.Until(night.Add(30 * minute))

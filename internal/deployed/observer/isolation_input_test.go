@@ -8,6 +8,7 @@ import (
 )
 
 func TestInputThatCannotBeStoredHarmsOnlyItsJob(t *testing.T) {
+	t.Parallel()
 	amongNeighbors(t, func(s *neighbors) {
 		s.deploy("bad", longSpec, false)
 		s.Account.Schedule("bad", hourlyCron, "bad", `{"tick":"<aws.scheduler.scheduled-time>","template":"`+strings.Repeat("&", 100<<10)+`"}`)
@@ -17,6 +18,7 @@ func TestInputThatCannotBeStoredHarmsOnlyItsJob(t *testing.T) {
 }
 
 func TestMalformedInputsAlertSaysThatEventsFail(t *testing.T) {
+	t.Parallel()
 	const input = `{"token":"` + accounttest.Secret + `"}`
 	amongNeighbors(t, func(s *neighbors) {
 		s.Account.Schedule("bad", hourlyCron, "bad", input)

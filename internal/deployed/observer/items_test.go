@@ -98,6 +98,7 @@ func (m *mailServer) work(ctx context.Context, run *singleton.Run) error {
 }
 
 func TestMailJobSkipsRejectedAddressesAndAlertsOnce(t *testing.T) {
+	t.Parallel()
 	for _, partitions := range []int{0, 4} {
 		t.Run(fmt.Sprint(partitions, " partitions"), func(t *testing.T) {
 			t.Parallel()
@@ -135,6 +136,7 @@ func TestMailJobSkipsRejectedAddressesAndAlertsOnce(t *testing.T) {
 }
 
 func TestKeyThatStaysInvalidAlertsDaily(t *testing.T) {
+	t.Parallel()
 	m := &mailServer{addresses: 2, rejected: []string{address(0)}}
 	inStack(t, function{spec: job.Spec{Schedule: "cron(0 0/2 * * ? *)"}, work: m.work}, func(s *stack) {
 		want := func(at time.Duration, n int, words ...string) {
@@ -160,6 +162,7 @@ func TestKeyThatStaysInvalidAlertsDaily(t *testing.T) {
 }
 
 func TestMailJobSkipsNothingIfCredentialsAreRejected(t *testing.T) {
+	t.Parallel()
 	m := &mailServer{addresses: 20, unauthorized: true, rejected: []string{address(7)}}
 	inStack(t, function{spec: nightly(3*time.Hour, 0), work: m.work}, func(s *stack) {
 		until(time.Hour)
@@ -180,6 +183,7 @@ func TestMailJobSkipsNothingIfCredentialsAreRejected(t *testing.T) {
 }
 
 func TestFailingAlertNamesItemThatCrashes(t *testing.T) {
+	t.Parallel()
 	m := &mailServer{addresses: 9, received: func(ctx context.Context, to string) {
 		if to == address(5) {
 			invocationOf(ctx).kill()
@@ -201,6 +205,7 @@ func TestFailingAlertNamesItemThatCrashes(t *testing.T) {
 }
 
 func TestSkippedItemsRaisePerJobAlarm(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		skipped := []events.SkippedItem{{Key: "a", Reason: "invalid"}}
 		for _, r := range []events.RunEnded{{Outcome: "completed"}, {Outcome: "continued", Skipped: skipped}, {Outcome: "completed", Skipped: skipped}} {
@@ -216,6 +221,7 @@ func TestSkippedItemsRaisePerJobAlarm(t *testing.T) {
 }
 
 func TestKnownKeyRaisesPerJobAlarmOncePerDay(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		midnight := time.Now().Truncate(day).Add(day)
 		for i, tick := range []struct {
@@ -242,6 +248,7 @@ func TestKnownKeyRaisesPerJobAlarmOncePerDay(t *testing.T) {
 }
 
 func TestDisabledScheduleDoesNotHideProblemsOfStartedTick(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: nightly(time.Hour, 0), work: paged(40, time.Minute, outage(20*time.Minute, 90*time.Minute))}, func(s *stack) {
 		s.suffer(scheduleDisabled, time.Minute, day)
 		until(2 * time.Hour)

@@ -125,6 +125,7 @@ func outcomes(entries []history.Entry) []string {
 }
 
 func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var sent []string
 	bridge := accounttest.Bus("jobs", func(event []byte) {

@@ -73,6 +73,7 @@ func (s *longStack) wantInvoked(e events.Envelope, want int) {
 }
 
 func TestProgressInvokesJobOnceWithItsInput(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		e := s.yield(time.Now())
 		s.wantInvoked(e, 1)
@@ -88,6 +89,7 @@ func TestProgressInvokesJobOnceWithItsInput(t *testing.T) {
 }
 
 func TestContinuationsFollowManifest(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		tick := time.Now()
 		s.job.Observer = "another observer"
@@ -102,6 +104,7 @@ func TestContinuationsFollowManifest(t *testing.T) {
 }
 
 func TestHistoryAndContinuationsFailSeparately(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		e := s.yield(time.Now())
 		s.cloud.Fail("GetParametersByPath", "throttled")
@@ -119,6 +122,7 @@ func TestHistoryAndContinuationsFailSeparately(t *testing.T) {
 
 // A function that crashes during init never updates the lock item.
 func TestPollRetriesMissedTickUntilOverdue(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		due := time.Now().Add(2 * time.Hour)
 		if logged, at := s.pollUntil(due.Add(time.Hour), longJob); !strings.Contains(logged, "job failing") || len(s.invoked) < 3 {
@@ -134,6 +138,7 @@ func TestPollRetriesMissedTickUntilOverdue(t *testing.T) {
 }
 
 func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		s.yield(time.Now())
 		time.Sleep(overdue.Every)
@@ -144,6 +149,7 @@ func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
 }
 
 func TestMissingManifestMeansNoJobsYet(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		s.cloud.Cloud.Stack = "another"
 		s.wantInvoked(s.yield(time.Now()), 0)
@@ -169,6 +175,7 @@ func (s *longStack) nextMinute() {
 }
 
 func TestOnlyEveryTenthMinuteChecksAllJobs(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		for minute := 1; minute <= 30; minute++ {
 			s.nextMinute()
@@ -181,6 +188,7 @@ func TestOnlyEveryTenthMinuteChecksAllJobs(t *testing.T) {
 
 // A returned error would make Lambda retry the event, and then fill the dead-letter queue.
 func TestMinuteCheckLogsErrors(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		s.yield(time.Now())
 		s.cloud.Fail("GetParametersByPath", "throttled")

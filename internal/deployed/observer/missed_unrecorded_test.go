@@ -12,6 +12,7 @@ import (
 
 // The handler returns, but the run cannot record that on its lock. Its event arrives after the next tick's.
 func TestUnrecordedCompletionWithLateEventIsNotMissed(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		j := f.adopt(hourlyCron)
 		f.fire(j, 0, nil)

@@ -68,6 +68,7 @@ func wantOneAlert(s *stack, words ...string) {
 }
 
 func TestWorkLeftCausesOneAlertWhoseCommandFinishesIt(t *testing.T) {
+	t.Parallel()
 	for partitions, c := range map[int]struct {
 		words []string
 		rerun []int
@@ -99,6 +100,7 @@ func TestWorkLeftCausesOneAlertWhoseCommandFinishesIt(t *testing.T) {
 }
 
 func TestTickWithWorkLeftIsNoRecovery(t *testing.T) {
+	t.Parallel()
 	var pages pageLog
 	inStack(t, function{spec: nightly(2*time.Hour, 0), work: func(ctx context.Context, run *singleton.Run) error {
 		if elapsed() > 20*time.Minute {
@@ -114,6 +116,7 @@ func TestTickWithWorkLeftIsNoRecovery(t *testing.T) {
 }
 
 func TestIgnoredErrorsAlertOnceADay(t *testing.T) {
+	t.Parallel()
 	var pages pageLog
 	for words, work := range map[string]singleton.Work{
 		"ignored an error of its loop": func(ctx context.Context, run *singleton.Run) error {
@@ -135,6 +138,7 @@ func TestIgnoredErrorsAlertOnceADay(t *testing.T) {
 }
 
 func TestFailingAlertExplainsLoopMarks(t *testing.T) {
+	t.Parallel()
 	var pages pageLog
 	for words, then := range map[string]singleton.Work{
 		"only the code after the loop remains": func(context.Context, *singleton.Run) error { return errConnection },
@@ -156,6 +160,7 @@ func TestFailingAlertExplainsLoopMarks(t *testing.T) {
 }
 
 func TestOverdueAlertNamesWaitAndComesInTime(t *testing.T) {
+	t.Parallel()
 	var pages pageLog
 	inStack(t, function{spec: nightly(30*time.Minute, 0), work: func(ctx context.Context, run *singleton.Run) error {
 		return pages.loop(ctx, run, func(page int) error {
@@ -174,6 +179,7 @@ func TestOverdueAlertNamesWaitAndComesInTime(t *testing.T) {
 }
 
 func TestDataThatCatchUpDropsCausesOneAlert(t *testing.T) {
+	t.Parallel()
 	report := follower("report", "import", "")
 	report.CatchUp = 2 * time.Hour
 	for name, c := range map[string]struct {
@@ -207,6 +213,7 @@ func TestDataThatCatchUpDropsCausesOneAlert(t *testing.T) {
 }
 
 func TestNoticesRaisePerJobAlarmBriefly(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		spec := job.Spec{Name: jobName, Schedule: "cron(0 0 1 6 ? *)"}
 		m := w.monitor(accounttest.New(), overdue.NewJob(spec, 0, false))

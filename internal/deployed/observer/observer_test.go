@@ -145,6 +145,7 @@ func (w *world) pollUntil(end time.Time, spec job.Spec) (string, time.Time) {
 }
 
 func TestObserverStoresEachEventOnce(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		files, err := filepath.Glob("../../../events/testdata/outbound/*.json")
 		if err != nil || len(files) != 5 {
@@ -172,6 +173,7 @@ func TestObserverStoresEachEventOnce(t *testing.T) {
 }
 
 func TestObserverRejectsInvalidInput(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		for input, want := range map[string]string{
 			`{}`:                  `an event with source ""`,
@@ -196,6 +198,7 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 }
 
 func TestInvalidEntryRaisesOnlyItsOwnAlarm(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		for entry, want := range map[string]string{`{"job":"j","schedule":"rate(1 day)"}`: "takes_s 0", `{"job":"j","schedule":"@daily","takes_s":60}`: "@daily"} {
 			err := w.send(`{"overdue":[` + entry + `]}`)
@@ -207,6 +210,7 @@ func TestInvalidEntryRaisesOnlyItsOwnAlarm(t *testing.T) {
 }
 
 func TestObserverReportsMissedTick(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) { // starts at midnight on Saturday, 2000-01-01
 		if logged, at := w.pollUntil(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC), weekly); !strings.Contains(logged, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
 			w.Errorf("before the first run: got %q at %s", logged, at)
@@ -226,6 +230,7 @@ func TestObserverReportsMissedTick(t *testing.T) {
 }
 
 func TestScheduleChangeRestartsMonitoring(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		w.complete(weekly)
 		w.pollJob(weekly, false)
@@ -248,6 +253,7 @@ func TestScheduleChangeRestartsMonitoring(t *testing.T) {
 }
 
 func TestPausedJobIsNotOverdue(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		daily := weekly
 		daily.Schedule = "cron(0 2 * * ? *)"
@@ -270,6 +276,7 @@ func TestPausedJobIsNotOverdue(t *testing.T) {
 
 // A pause can start and end between two polls.
 func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
+	t.Parallel()
 	due := time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		begin, end time.Duration // pause bounds, relative to the due time
@@ -328,6 +335,7 @@ func (w *world) resume(name string, p control.Pause) {
 }
 
 func TestManualRunDoesNotShiftRate(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		rate := weekly
 		rate.Schedule = "rate(1 day)"
@@ -350,6 +358,7 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 
 // A corrupt lock blocks every run, so the job misses its ticks.
 func TestJobWithCorruptLockIsOverdue(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		w.pollJob(weekly, false)
 		item := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#weekly"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}, "owner": &types.AttributeValueMemberN{Value: "7"}}

@@ -239,6 +239,7 @@ func (p paging) deliver(bus string, all [][]byte, want ...string) {
 }
 
 func TestPagerDutyRecipeOpensAndResolvesIncidents(t *testing.T) {
+	t.Parallel()
 	var phases [3][][]byte
 	inRouted(t, func(r *routed) {
 		phase := 0
@@ -287,6 +288,7 @@ func TestPagerDutyRecipeOpensAndResolvesIncidents(t *testing.T) {
 }
 
 func TestPagerDutyRecipeCoversInstallationAlarms(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../ops/install/templates/solotick.template.json")
 	var template struct{ Resources object }
 	if err := errors.Join(err, json.Unmarshal(text, &template)); err != nil {

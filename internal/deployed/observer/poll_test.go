@@ -15,6 +15,7 @@ import (
 const unreachable = time.Hour
 
 func TestPartsOfPollFailSeparately(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		inject            func(*monitored)
 		invoked, messages int
@@ -49,6 +50,7 @@ func TestPartsOfPollFailSeparately(t *testing.T) {
 }
 
 func TestUnreachableManifestDoesNotLoseHistory(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		s.cloud.Latency = unreachable
 		ctx, cancel := context.WithTimeout(s.Context(), 5*time.Minute)

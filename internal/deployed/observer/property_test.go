@@ -30,6 +30,7 @@ import (
 // To repeat a plan, set TEST_SEED=N and pass -run 'Properties/^N$'.
 // Concurrent requests can be ordered differently, so a rare failure may need -count.
 func TestRecoveryProperties(t *testing.T) {
+	t.Parallel()
 	first := seed.First(t)
 	for i := range uint64(16 * seed.Rounds(t)) {
 		t.Run(fmt.Sprint(first+i), func(t *testing.T) {

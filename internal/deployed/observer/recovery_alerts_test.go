@@ -42,6 +42,7 @@ func (a sentAlert) overdue() bool { return strings.HasSuffix(a.subject, "overdue
 func (a sentAlert) disabled() bool { return strings.HasSuffix(a.subject, "disabled") }
 
 func TestFailingAlertDoesNotHideOverdue(t *testing.T) {
+	t.Parallel()
 	const within = 40 * time.Minute
 	inStack(t, function{spec: nightly(within, 0), work: paged(200, time.Minute, outage(2*time.Minute, 15*time.Minute))}, func(s *stack) {
 		until(within + 15*time.Minute)
@@ -53,6 +54,7 @@ func TestFailingAlertDoesNotHideOverdue(t *testing.T) {
 }
 
 func TestNewerTicksDoNotPostponeOverdue(t *testing.T) {
+	t.Parallel()
 	const within = 30 * time.Minute
 	inStack(t, function{spec: job.Spec{Schedule: "rate(5 minutes)", FinishWithin: within}, work: endless(time.Minute)}, func(s *stack) {
 		until(time.Hour)
@@ -64,6 +66,7 @@ func TestNewerTicksDoNotPostponeOverdue(t *testing.T) {
 }
 
 func TestAttemptsWithoutProgressRaiseAlert(t *testing.T) {
+	t.Parallel()
 	hangs := func(ctx context.Context, _ *singleton.Run) error { <-ctx.Done(); return ctx.Err() }
 	onePartition := func(ctx context.Context, run *singleton.Run) error {
 		if run.Partition == 1 {
@@ -91,6 +94,7 @@ func TestAttemptsWithoutProgressRaiseAlert(t *testing.T) {
 }
 
 func TestRejectedManualRunRaisesNoAlert(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: nightly(6*time.Hour, 2), work: paged(20, time.Minute)}, func(s *stack) {
 		until(2 * time.Minute)
 		for range 3 {
@@ -107,6 +111,7 @@ func TestRejectedManualRunRaisesNoAlert(t *testing.T) {
 // The job fails at the end of every 30 minutes. Without FinishWithin, that takes two ticks, because the
 // next tick would cover a single failure before its alert.
 func TestFlappingJobDoesNotFloodTopic(t *testing.T) {
+	t.Parallel()
 	const end = 4 * time.Hour
 	for name, within := range map[string]time.Duration{"without FinishWithin": 0, "with FinishWithin": 20 * time.Minute} {
 		failsFrom := 15 * time.Minute
@@ -136,6 +141,7 @@ func TestFlappingJobDoesNotFloodTopic(t *testing.T) {
 }
 
 func TestRerunOfOlderTickIsNotRecovery(t *testing.T) {
+	t.Parallel()
 	work := paged(1, time.Second, outage(time.Hour, 61*time.Minute))
 	inStack(t, function{spec: hourly(0, 0), work: work}, func(s *stack) {
 		until(62 * time.Minute)
@@ -156,6 +162,7 @@ func TestRerunOfOlderTickIsNotRecovery(t *testing.T) {
 
 // Every check finds the next tick's run in progress.
 func TestOverdueAlertNamesFailureDuringNextRun(t *testing.T) {
+	t.Parallel()
 	work := func(ctx context.Context, _ *singleton.Run) error {
 		return errors.Join(sleep(ctx, time.Minute), errDown)
 	}
@@ -169,6 +176,7 @@ func TestOverdueAlertNamesFailureDuringNextRun(t *testing.T) {
 
 // The first tick's run dies after its Commit, and leaves the lock held.
 func TestOverdueAlertIgnoresCrashBeforeTick(t *testing.T) {
+	t.Parallel()
 	work := func(ctx context.Context, run *singleton.Run) error {
 		defer invocationOf(ctx).kill()
 		return run.Commit(ctx)

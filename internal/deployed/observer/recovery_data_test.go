@@ -23,6 +23,7 @@ import (
 
 // Partition 1 commits, sends a fenced write and stalls. No later run takes its lock.
 func TestStalePartitionCannotWriteAfterTickEnds(t *testing.T) {
+	t.Parallel()
 	const stall = 20 * time.Minute
 	for name, skip := range map[string]bool{"closed": false, "skipped": true} {
 		t.Run(name, func(t *testing.T) {
@@ -53,6 +54,7 @@ func TestStalePartitionCannotWriteAfterTickEnds(t *testing.T) {
 }
 
 func TestFinalHandlerWaitsForPartitionsThatWriteAfterCommit(t *testing.T) {
+	t.Parallel()
 	var working atomic.Int32
 	work := func(ctx context.Context, run *singleton.Run) error {
 		working.Add(1)
@@ -75,6 +77,7 @@ func TestFinalHandlerWaitsForPartitionsThatWriteAfterCommit(t *testing.T) {
 
 // A repeated delivery reads the job's item before the tick opens, and acquires the lock afterward.
 func TestRepeatedDeliveryDoesNotCloseOpenTick(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: nightly(time.Hour, 2), work: paged(3, time.Minute)}, func(s *stack) {
 		until(0)
 		s.DB.Inject(dynamotest.Fault{Operation: "UpdateItem", Kind: dynamotest.FaultDelay, Wait: 2 * time.Second, Match: func(r dynamotest.FaultRequest) bool {
@@ -90,6 +93,7 @@ func TestRepeatedDeliveryDoesNotCloseOpenTick(t *testing.T) {
 
 // A resource has seen a higher token than the lock has, as after a restore.
 func TestRaisedTokenReachesPartitionsOfOpenTick(t *testing.T) {
+	t.Parallel()
 	const token = 1_000_000_000_000_000
 	work := func(_ context.Context, run *singleton.Run) error {
 		if run.Token() < token {
@@ -112,6 +116,7 @@ func TestRaisedTokenReachesPartitionsOfOpenTick(t *testing.T) {
 
 // The rerun starts while the second tick is stopped. The third tick arrives during the rerun.
 func TestRerunAndScheduledTicksKeepSeparateCursors(t *testing.T) {
+	t.Parallel()
 	const pages = 12
 	for name, id := range map[string]string{"with an ID": "backfill", "without an ID": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -136,6 +141,7 @@ func TestRerunAndScheduledTicksKeepSeparateCursors(t *testing.T) {
 
 // Transactions hold the lock items half of the time.
 func TestStopSucceedsWhileJobWritesCheckpoints(t *testing.T) {
+	t.Parallel()
 	const hold = 50 * time.Millisecond
 	for _, partitions := range []int{0, 3} {
 		random := rand.New(rand.NewPCG(1, 0))
@@ -163,6 +169,7 @@ func TestStopSucceedsWhileJobWritesCheckpoints(t *testing.T) {
 
 // An older tick starts to wait just before the lock is released, between two attempts of a newer tick.
 func TestTickOrderHonorsWaiterThatJustArrived(t *testing.T) {
+	t.Parallel()
 	for release := 20 * time.Second; release < 30*time.Second; release += time.Second {
 		var mu sync.Mutex
 		var order []time.Duration
@@ -186,6 +193,7 @@ func TestTickOrderHonorsWaiterThatJustArrived(t *testing.T) {
 
 // Two deliveries of a tick and a newer tick are waiting. The first delivery to run fails.
 func TestTickOrderKeepsRepeatedDeliveryOfFailedTick(t *testing.T) {
+	t.Parallel()
 	for takes := 20 * time.Second; takes < 30*time.Second; takes += time.Second {
 		var calls atomic.Int32
 		var ran atomic.Bool

@@ -23,6 +23,7 @@ func hourly(within time.Duration, partitions int) job.Spec {
 
 // Each tick has an hour of work. The first tick is interrupted for longer than FinishWithin.
 func TestNightlyJobCatchesUpNextNight(t *testing.T) {
+	t.Parallel()
 	const pages = 60
 	for name, c := range map[string]struct {
 		partitions int
@@ -54,6 +55,7 @@ func TestNightlyJobCatchesUpNextNight(t *testing.T) {
 }
 
 func TestTransientErrorsBarelyDelayJob(t *testing.T) {
+	t.Parallel()
 	const pages = 1000 // 17 minutes
 	var calls atomic.Int64
 	everyTwentieth := func(ctx context.Context, _ int) error {
@@ -75,6 +77,7 @@ func TestTransientErrorsBarelyDelayJob(t *testing.T) {
 }
 
 func TestKilledRunResumesWithinTwoMinutesAndLease(t *testing.T) {
+	t.Parallel()
 	const limit = 2*time.Minute + job.DefaultLease
 	var slowest time.Duration
 	for _, partitions := range []int{0, 2} {
@@ -100,6 +103,7 @@ func TestKilledRunResumesWithinTwoMinutesAndLease(t *testing.T) {
 }
 
 func TestTickClosesIfPartitionsFinishAfterDeadline(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: nightly(2*time.Minute, 2), work: paged(3, 50*time.Second), final: nothing}, func(s *stack) {
 		if !s.completes(0, 5*time.Minute) {
 			s.T.Errorf("the tick is still open: %s", s.look().PartitionSummary())
@@ -108,6 +112,7 @@ func TestTickClosesIfPartitionsFinishAfterDeadline(t *testing.T) {
 }
 
 func TestRetryDelayOfEarlierTickStillAllowsRetries(t *testing.T) {
+	t.Parallel()
 	work := paged(1, time.Second, outage(0, 40*time.Minute), outage(time.Hour, time.Hour+2*time.Minute))
 	inStack(t, function{spec: hourly(30*time.Minute, 0), work: work}, func(s *stack) {
 		if !s.completes(time.Hour, time.Hour+8*time.Minute) { // the outage, a sixth of FinishWithin and one check
@@ -117,6 +122,7 @@ func TestRetryDelayOfEarlierTickStillAllowsRetries(t *testing.T) {
 }
 
 func TestShortFinishWithinAllowsOneRetry(t *testing.T) {
+	t.Parallel()
 	for _, within := range []time.Duration{time.Second, 45 * time.Second, 3 * time.Minute} {
 		t.Run(within.String(), func(t *testing.T) {
 			inStack(t, function{spec: nightly(within, 0), work: paged(1, time.Second, outage(0, 10*time.Second))}, func(s *stack) {
@@ -129,6 +135,7 @@ func TestShortFinishWithinAllowsOneRetry(t *testing.T) {
 }
 
 func TestShortRunsWaitForCheckAfterHundredInvocations(t *testing.T) {
+	t.Parallel()
 	fails := func(ctx context.Context, run *singleton.Run) error {
 		return errors.Join(run.Checkpoint(ctx, time.Now().String()), errDown)
 	}
@@ -163,6 +170,7 @@ func TestShortRunsWaitForCheckAfterHundredInvocations(t *testing.T) {
 }
 
 func TestObserverStartsLostDelivery(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: hourly(30*time.Minute, 0), work: paged(1, time.Second)}, func(s *stack) {
 		s.suffer(deliveriesLost, time.Minute, day)
 		if !s.completes(time.Hour, time.Hour+12*time.Minute) {
@@ -172,6 +180,7 @@ func TestObserverStartsLostDelivery(t *testing.T) {
 }
 
 func TestDisabledOrDeletedScheduleStopsJob(t *testing.T) {
+	t.Parallel()
 	for _, what := range []trouble{scheduleDisabled, scheduleDeleted} {
 		for _, within := range []time.Duration{0, 30 * time.Minute} {
 			t.Run(fmt.Sprint(what, " with FinishWithin ", within), func(t *testing.T) {
@@ -195,6 +204,7 @@ func TestDisabledOrDeletedScheduleStopsJob(t *testing.T) {
 }
 
 func TestDisabledScheduleLetsStartedTickFinishUnlessStopped(t *testing.T) {
+	t.Parallel()
 	for _, stop := range []bool{false, true} {
 		inStack(t, function{spec: hourly(6*time.Hour, 0), work: paged(10, time.Minute)}, func(s *stack) {
 			s.suffer(scheduleDisabled, time.Minute, day)
@@ -210,6 +220,7 @@ func TestDisabledScheduleLetsStartedTickFinishUnlessStopped(t *testing.T) {
 
 // Page 1 always fails, and the operator moves the cursor past it.
 func TestEditUnblocksJob(t *testing.T) {
+	t.Parallel()
 	poison := func(crash bool) pageFault {
 		return func(ctx context.Context, page int) error {
 			if page != 1 {
@@ -253,6 +264,7 @@ func TestEditUnblocksJob(t *testing.T) {
 }
 
 func TestSkipOfStoppedTickLetsQueuedTickRun(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: hourly(6*time.Hour, 0), work: paged(3, time.Minute, outage(30*time.Second, 65*time.Minute))}, func(s *stack) {
 		until(64 * time.Minute)
 		s.must(s.stopTick())
@@ -266,6 +278,7 @@ func TestSkipOfStoppedTickLetsQueuedTickRun(t *testing.T) {
 }
 
 func TestEndOfPauseGrantsNewPeriod(t *testing.T) {
+	t.Parallel()
 	inStack(t, function{spec: nightly(20*time.Minute, 2), work: paged(15, time.Minute)}, func(s *stack) {
 		until(2 * time.Minute)
 		s.must(s.stopTick())
@@ -278,6 +291,7 @@ func TestEndOfPauseGrantsNewPeriod(t *testing.T) {
 }
 
 func TestObserverLeavesLiveHolderAlone(t *testing.T) {
+	t.Parallel()
 	for partitions, want := range map[int]int{0: 1, 2: 4} { // a partitioned tick also has an opening and a closing run
 		inStack(t, function{spec: nightly(time.Hour, partitions), work: paged(1, 4*time.Minute)}, func(s *stack) {
 			if !s.completes(0, 5*time.Minute) || len(s.invokedSince(0)) != want {

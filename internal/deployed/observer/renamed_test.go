@@ -15,6 +15,7 @@ import (
 )
 
 func TestRenamedJobGetsCommandThatCopiesProgress(t *testing.T) {
+	t.Parallel()
 	const old = accounttest.FunctionARN + "export#rule/hourly"
 	for lock, change := range map[string]func(s *exportJob){
 		"export#rule/v2": func(s *exportJob) {
@@ -49,6 +50,7 @@ func TestRenamedJobGetsCommandThatCopiesProgress(t *testing.T) {
 }
 
 func TestAddingAfterWithCopiedProgressRepeatsNoHistory(t *testing.T) {
+	t.Parallel()
 	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
 		const lock = accounttest.FunctionARN + "export"
 		last := time.Now()

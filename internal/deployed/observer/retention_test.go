@@ -15,6 +15,7 @@ import (
 )
 
 func TestOnlyFrequentRunsExpireEarly(t *testing.T) {
+	t.Parallel()
 	h := events.Header{Job: "sweeper", At: time.Now()}
 	run := events.RunEnded{Header: h, Outcome: "completed"}
 	for _, test := range []struct {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestFailedEventIsRetriedWithoutRepeatingSNS(t *testing.T) {
+	t.Parallel()
 	for name, bus := range map[string]http.HandlerFunc{
 		"request fails": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) },
 		"entry fails": func(w http.ResponseWriter, _ *http.Request) {
@@ -40,6 +41,7 @@ func TestFailedEventIsRetriedWithoutRepeatingSNS(t *testing.T) {
 }
 
 func TestAcceptedEntryIsNotPublishedAgain(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.account.Next = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprint(w, `{"FailedEntryCount":1,"Entries":[{"EventId":"1"},{"ErrorCode":"InternalException"}]}`)
@@ -59,6 +61,7 @@ func TestAcceptedEntryIsNotPublishedAgain(t *testing.T) {
 }
 
 func TestStuckEventFailsFullCheck(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.fail(r.add("earlier", "payments"))
 		r.check("trigger earlier failing payments")
@@ -76,6 +79,7 @@ func TestStuckEventFailsFullCheck(t *testing.T) {
 }
 
 func TestRetriedTriggerPrecedesItsResolve(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		spec := r.add("report", "payments")
 		r.fail(spec)
@@ -95,6 +99,7 @@ func TestRetriedTriggerPrecedesItsResolve(t *testing.T) {
 }
 
 func TestEventsDoNotDependOnSNS(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		spec := r.add("report", "payments")
 		r.account.Deny = "Publish"
@@ -115,6 +120,7 @@ func TestEventsDoNotDependOnSNS(t *testing.T) {
 }
 
 func TestUnreadableTag(t *testing.T) {
+	t.Parallel()
 	for code, test := range map[string]func(*routed){
 		"AccessDeniedException":     func(r *routed) { r.check("trigger report failing") },
 		"ResourceNotFoundException": func(r *routed) { r.check("trigger report failing") },
@@ -150,6 +156,7 @@ type clientFunc func(*http.Request) (*http.Response, error)
 func (f clientFunc) Do(r *http.Request) (*http.Response, error) { return f(r) }
 
 func TestHangingTagReadsDelayEventsOnlyBriefly(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.aws.HTTPClient = clientFunc(func(request *http.Request) (*http.Response, error) {
 			if strings.Contains(request.URL.Path, "/tags/") {
@@ -172,6 +179,7 @@ func TestHangingTagReadsDelayEventsOnlyBriefly(t *testing.T) {
 
 // After the faults end, a pager has an open incident for exactly the unhealthy jobs.
 func TestIncidentsConvergeAfterFaults(t *testing.T) {
+	t.Parallel()
 	rng := seed.Rand(t)
 	for range 2 * seed.Rounds(t) {
 		inRouted(t, func(r *routed) {

@@ -125,6 +125,7 @@ func (r *routed) wantMessages(n int) {
 }
 
 func TestAlertEventDescribesJob(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		spec := r.add("report", "payments")
 		r.check()
@@ -154,6 +155,7 @@ func TestAlertEventDescribesJob(t *testing.T) {
 }
 
 func TestAlertTagIsConfigurable(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.env[installation.AlertTagVariable] = "owner"
 		r.restart()
@@ -167,6 +169,7 @@ func TestAlertTagIsConfigurable(t *testing.T) {
 
 // One check cannot read 320 functions' tags within Lambda's quota.
 func TestLargeIncidentPublishesEventPerJob(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		const jobs = 320
 		for i := range jobs {
@@ -195,6 +198,7 @@ func TestLargeIncidentPublishesEventPerJob(t *testing.T) {
 }
 
 func TestResolveKeepsTagOfTrigger(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		spec := r.add("report", "payments")
 		r.fail(spec)
@@ -208,6 +212,7 @@ func TestResolveKeepsTagOfTrigger(t *testing.T) {
 }
 
 func TestRemovedJobResolvesItsIncident(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.fail(r.add("report", "payments"))
 		r.add("healthy", "search")
@@ -220,6 +225,7 @@ func TestRemovedJobResolvesItsIncident(t *testing.T) {
 }
 
 func TestBypassedLockIsIncidentUntilFixedOrRemoved(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		for _, name := range []string{"fixed", "removed"} {
 			r.account.Adopted(name, `SOLOTICK_INPUTS=["x"]`)
@@ -244,6 +250,7 @@ func TestBypassedLockIsIncidentUntilFixedOrRemoved(t *testing.T) {
 }
 
 func TestUpgradeOpensIncidentsOfFailingJobs(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		delete(r.env, installation.AlertBusVariable) // as in an earlier template, whose role lacks the permissions
 		r.restart()
@@ -260,6 +267,7 @@ func TestUpgradeOpensIncidentsOfFailingJobs(t *testing.T) {
 }
 
 func TestStackJobEventNamesItsFunction(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.input = strings.Replace(r.input, "{", `{"schedules":{"weekly":"`+weekly.Schedule+`"},`, 1)
 		r.schedule["Target"] = accounttest.Object{"Arn": accounttest.FunctionARN + "shop-weekly:live"}
@@ -273,6 +281,7 @@ func TestStackJobEventNamesItsFunction(t *testing.T) {
 }
 
 func TestConcurrentChecksPublishOneEvent(t *testing.T) {
+	t.Parallel()
 	for _, offset := range []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond} {
 		inRouted(t, func(r *routed) {
 			r.fail(weekly)
@@ -293,6 +302,7 @@ func TestConcurrentChecksPublishOneEvent(t *testing.T) {
 }
 
 func TestTestAlertLeavesJobsIncidentOpen(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		r.fail(r.add("report", "payments"))
 		r.check("trigger report failing payments")
@@ -316,6 +326,7 @@ func TestTestAlertLeavesJobsIncidentOpen(t *testing.T) {
 
 // A rule can forward a job's event to the observer, but the job controls only its detail.
 func TestJobEventCannotRequestTestAlert(t *testing.T) {
+	t.Parallel()
 	inRouted(t, func(r *routed) {
 		_ = r.handle(`{"source":"` + events.Source + `","detail-type":"Other","detail":{"test_alert":{}}}`)
 		r.minute()

@@ -11,6 +11,7 @@ import (
 )
 
 func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		change       func(*longStack)
 		starts       bool
@@ -37,6 +38,7 @@ func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
 }
 
 func TestReleasedInputStartsNoUndeliveredTick(t *testing.T) {
+	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		m := s.monitor(accounttest.New(), overdue.NewJob(longJob, 0, false))
 		m.poll(0)
@@ -61,6 +63,7 @@ func (w *world) monitorWeekly(disabled bool) *monitored {
 }
 
 func TestDisabledScheduleSendsOneAlert(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitorWeekly(false)
 		m.poll(0)
@@ -78,6 +81,7 @@ func TestDisabledScheduleSendsOneAlert(t *testing.T) {
 }
 
 func TestDeploymentThatDisablesScheduleSendsNoAlert(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		w.schedule["State"], w.schedule["LastModificationDate"] = "DISABLED", time.Now().Unix()
 		w.monitorWeekly(false).poll(time.Minute)
@@ -86,6 +90,7 @@ func TestDeploymentThatDisablesScheduleSendsNoAlert(t *testing.T) {
 }
 
 func TestUnreachableSchedulerDoesNotHideMissedTick(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		w.cloud.Latency = unreachable
 		m := w.monitorWeekly(false)
@@ -95,6 +100,7 @@ func TestUnreachableSchedulerDoesNotHideMissedTick(t *testing.T) {
 }
 
 func TestDisabledRuleSendsOneAlert(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		a, spec := hourlyReport()
 		a.Adopted("retired")

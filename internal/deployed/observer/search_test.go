@@ -43,6 +43,7 @@ func addScheduledJobs(a *accounttest.Account, n int) {
 }
 
 func TestChecksReachNewestSchedules(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.New())
 		addScheduledJobs(m.account, 100)
@@ -63,6 +64,7 @@ func TestChecksReachNewestSchedules(t *testing.T) {
 }
 
 func TestUnrelatedAliasesDoNotHideJob(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.New())
 		for i := range 99 {
@@ -80,6 +82,7 @@ func TestUnrelatedAliasesDoNotHideJob(t *testing.T) {
 }
 
 func TestDiscoveryThatCannotKeepUpOmitsSummary(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.New())
 		addScheduledJobs(m.account, 60)
@@ -92,6 +95,7 @@ func TestDiscoveryThatCannotKeepUpOmitsSummary(t *testing.T) {
 }
 
 func TestUnreadTriggerStartsNoTick(t *testing.T) {
+	t.Parallel()
 	inWorld(t, func(w *world) {
 		m := w.monitor(accounttest.New())
 		m.env[installation.TagVariable] = installation.ContinueTag

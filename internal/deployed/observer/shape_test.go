@@ -24,6 +24,7 @@ import (
 //   - No alert reports a gap in a tick whose runs all called their loop.
 //   - Pages writes each row at most once, and a forced run of a gap does only the rest.
 func TestHandlerShapeProperties(t *testing.T) {
+	t.Parallel()
 	styles := []errorStyle{returnsErrors, catchesAll, commitsEarly, catchesAll, usesSentinel, retriesLoop}
 	mishaps := []mishap{
 		{},
@@ -62,6 +63,7 @@ func TestHandlerShapeProperties(t *testing.T) {
 // The file has the effects that they had with commit 6b16a115, where a loop completed its tick.
 // Never edit it.
 func TestHandlersKeepReleasedEffects(t *testing.T) {
+	t.Parallel()
 	recorded, err := os.ReadFile("testdata/effects-6b16a115.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestOnlyOutageOfWholeTableRaisesItsAlarm(t *testing.T) {
+	t.Parallel()
 	ofOneJob := func(r dynamotest.FaultRequest) bool { return bytes.Contains(r.Body, []byte("function:plain")) }
 	for name, c := range map[string]struct {
 		fault  dynamotest.Fault

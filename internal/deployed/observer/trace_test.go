@@ -44,6 +44,7 @@ func TestContinuationHasNoTraceHeader(t *testing.T) {
 
 // A project builds the observer with its own version of the SDK, which may name the step differently.
 func TestWithoutTraceHeaderAcceptsAnotherSDK(t *testing.T) {
+	t.Parallel()
 	if err := withoutTraceHeader(middleware.NewStack("Invoke", smithyhttp.NewStackRequest)); err != nil {
 		t.Error(err)
 	}

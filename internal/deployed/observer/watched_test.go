@@ -12,6 +12,7 @@ import (
 
 // A script that skips and then resumes sends two events, which different instances can receive.
 func TestConcurrentEventsKeepEachOthersMonitoringState(t *testing.T) {
+	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
 		j := f.adopt(hourlyCron)
 		until(minute)
