@@ -15,7 +15,7 @@ if version("ministack") != "1.5.33":
 
 from ministack.app import main  # noqa: E402
 
-from . import conditions, functions, keys, layers, resources, schedules, simulator, stacks  # noqa: E402
+from . import aliases, conditions, functions, keys, layers, resources, schedules, simulator, stacks  # noqa: E402
 
 
 def exit_with(parent):
@@ -26,6 +26,6 @@ def exit_with(parent):
 
 
 threading.Thread(target=exit_with, args=(os.getppid(),), daemon=True).start()
-for part in conditions, functions, keys, layers, resources, schedules, simulator, stacks:
+for part in aliases, conditions, functions, keys, layers, resources, schedules, simulator, stacks:
     part.patch()
 main()
