@@ -27,7 +27,8 @@ func Plain(text string) string {
 	if match == nil {
 		return text
 	}
-	service, operation, cause := match[1], match[2], strings.TrimSuffix(match[3], ".")
+	service, operation := match[1], match[2]
+	cause := strings.TrimSuffix(match[3], ".")
 	during := strings.TrimSuffix(text, match[0])
 	return cause + " (" + service + " " + operation + "; " + during + ")"
 }

@@ -13,8 +13,11 @@ func (r Record) failsAgain(o Observation, now time.Time) bool {
 	}
 	at, tick := o.Onset(now)
 	// The lock item shows a skip even if its event was lost.
-	if g, reported := o.Lock.Gap, time.UnixMilli(r.CauseTick); g != nil && !g.From.IsZero() && reported.After(g.From) && !reported.After(g.To) && tick.After(g.To) {
-		return true
+	if g := o.Lock.Gap; g != nil && !g.From.IsZero() {
+		reported := time.UnixMilli(r.CauseTick)
+		if reported.After(g.From) && !reported.After(g.To) && tick.After(g.To) {
+			return true
+		}
 	}
 	resumed, edited := o.Interventions()
 	return slices.ContainsFunc([]int64{r.Paused, resumed.UnixMilli(), edited.UnixMilli()}, func(acted int64) bool {

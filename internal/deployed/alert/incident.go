@@ -176,7 +176,8 @@ func (in Incident) Due(now time.Time) (due []Event) {
 
 // Attempted records an attempt to publish an event from [Incident.Due] with a tag.
 func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) Incident {
-	if in.TagFailed = 0; e.Action == Trigger { // even a failed request may have published the event
+	in.TagFailed = 0
+	if e.Action == Trigger { // even a failed request may have published the event
 		in.Tag = &tag
 	}
 	if !accepted {

@@ -227,12 +227,13 @@ func (r Record) withEvidence(o Observation, found State) Record {
 // completion describes the work that the job has completed since its last problem, if any.
 func (r Record) completion(s control.State) string {
 	last := cmp.Or(s.Prev, &control.Record{})
-	switch tickless := r.Job.Tickless || r.Job.Schedule == ""; {
+	tickless := r.Job.Tickless || r.Job.Schedule == ""
+	switch {
 	case s.Tick.UnixMilli() > r.LastTick && !health.EndsInGap(s):
 		return "tick " + formatTime(s.Tick) + " completed"
 	case last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun:
 		return ""
-	case tickless || r.Rerun && !last.Tick.IsZero():
+	case tickless, r.Rerun && !last.Tick.IsZero():
 		return "a run succeeded at " + formatTime(last.Ended)
 	}
 	return ""

@@ -123,7 +123,7 @@ func TestEachChangeSendsOneAlert(t *testing.T) {
 		}
 		m.poll(overdue.Every)
 		a.Adopted("report")
-		m.poll(24 * time.Hour) // the ticks in between are not overdue
+		m.poll(24*time.Hour, "report missed ticks") // the earlier ticks stay listed, but those in between are not overdue
 	})
 }
 

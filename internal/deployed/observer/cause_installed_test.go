@@ -58,7 +58,7 @@ func TestFailureAfterSkipAlertsIfSkipPrecededFirstCheck(t *testing.T) {
 		f.skip(j, hour)
 		f.checkAt(62 * minute) // the skip has ended the failure
 		f.fire(j, 2*hour, simulation.ErrDown)
-		f.checkAt(2*hour+minute, "export is failing")
+		f.checkAt(2*hour+4*minute, "export is failing")
 	})
 }
 

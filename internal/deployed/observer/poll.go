@@ -238,9 +238,10 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	if c.full && !j.Disabled && !lock.Rests && watched.Trigger == "" && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
-	p.Report, p.Trigger, p.assessed = health.Assess(j, lock, watched, delivered, p.at), watched.Trigger, true
-	if p.Trigger == health.TriggerIdle {
-		p.Trigger = ""
+	p.Report = health.Assess(j, lock, watched, delivered, p.at)
+	p.assessed = true
+	if watched.Trigger != health.TriggerIdle {
+		p.Trigger = watched.Trigger
 	}
 	denial := o.denial(ctx, c, p)
 	if found := withFindings(watched, j, lock, denial); p.err == nil && found != watched {
