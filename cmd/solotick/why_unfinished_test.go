@@ -291,6 +291,7 @@ func TestPrintedCommandsNameTheirRegion(t *testing.T) {
 		s.PassTicks(f, 1)
 		want := "solotick --region " + s.Account.Config().Region + " run report --tick 2000-01-03T03:00:00Z --force"
 		s.Want(exitOK, "why report", want)
+		s.Want(exitOK, "status report", want)
 		if recovery := s.TakeMessages(); len(recovery) != 1 || wantOneRun(s, recovery[0].Text) != want {
 			s.Errorf("want a recovery with %s: %v", want, recovery)
 		}

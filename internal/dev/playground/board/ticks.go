@@ -3,8 +3,10 @@ package board
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -94,6 +96,7 @@ func (b *Board) recentTicks(j *Job) []Tick {
 
 // withLockState adds what the lock item knows about a tick to the outcome of the tick's last run.
 func (j *Job) withLockState(t Tick) Tick {
+	listed := slices.IndexFunc(j.unfinished, func(e health.Entry) bool { return e.Includes(time.UnixMilli(t.Time)) })
 	switch {
 	case t.Simulated: // simulated dates use another lock
 	case t.forced && t.Badge.Kind == "done":
@@ -105,11 +108,13 @@ func (j *Job) withLockState(t Tick) Tick {
 			t.Badge.Kind, t.Badge.Symbol, t.Why = "failed", "✕", j.Problem
 		}
 	case t.forced, t.Time > j.Done:
+	case listed >= 0 && j.unfinished[listed].Kind == health.KindGap:
+		t.Badge, t.Why = Badge{Kind: "other", Symbol: "!", Text: "gap"}, j.unfinished[listed].Text()+"."
 	case ms(j.gap.From) < t.Time && t.Time <= ms(j.gap.To):
 		t.Badge, t.Why = Badge{"other", "!", "gap"}, "No run covers this tick."
 	case t.Time == j.Done:
 		t.Badge, t.Why = badgeOf(string(singleton.Completed)), ""
-	case j.catchesUp:
+	case j.catchesUp && listed < 0:
 		t.Badge, t.Why = Badge{"other", "=", "covered"}, "A later tick covered its interval."
 	}
 	return t

@@ -1,0 +1,74 @@
+package alert
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/repo/unfinished"
+	"github.com/solotick/solotick/internal/shell"
+)
+
+// observe returns what a full check of an example's job finds.
+func observe(e unfinished.Example, j catalog.Job, now time.Time) Observation {
+	o := Observation{Report: e.Evidence.AddTo(health.Assess(j, e.Lock, e.Watched, time.Time{}, now)), Full: true}
+	if health.GapQueries(e.Lock, now) == nil {
+		return o
+	}
+	if gap, found := health.GapNotice(e.Lock, e.Watched, nil); found {
+		o.Gap = &gap
+	}
+	return o
+}
+
+// asInStack returns a job as the observer of a project stack knows it, from its input.
+func asInStack(t *testing.T, j catalog.Job) catalog.Job {
+	t.Helper()
+	j, err := catalog.FromEntry(j.Entry())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return j
+}
+
+func TestAlertsPresentEveryKindOfEntry(t *testing.T) {
+	for _, e := range unfinished.Examples(t) {
+		jobs := map[string]catalog.Job{"the installation": e.Job}
+		if !e.Job.Adopted() {
+			jobs["a project stack"] = asInStack(t, e.Job)
+		}
+		for observer, j := range jobs {
+			before := Record{Job: j.Entry()}
+			now := unfinished.Now.Add(3 * time.Minute) // a failure's alert waits for Lambda's retries
+			r := before.Next(observe(e, j, now), now)
+			_, body := Topic{}.Describe([]Record{r}, shell.Printable)
+			want := Topic{}.commandLine(e.Entry.Steps(j.Name())[0].Args...)
+			if e.Entry.Open { // the alert leaves the job's current problem to why
+				want = e.Entry.Problem
+			}
+			if !r.NeedsAlert(before) || !strings.Contains(body, want) {
+				t.Errorf("the alerts of %s do not present the kind %q with %q:\n%s", observer, e.Entry.Kind, want, body)
+			}
+		}
+	}
+}
+
+func TestPerJobAlarmsCoverEveryKindOfEntry(t *testing.T) {
+	// A run's own log line or event raises an alarm for these kinds.
+	byRun := []health.Kind{health.KindUnfinished, health.KindGap, health.KindSkippedItems}
+	for _, e := range unfinished.Examples(t) {
+		if e.Job.Adopted() || slices.Contains(byRun, e.Entry.Kind) {
+			continue
+		}
+		raised := false
+		for now := unfinished.Tick; now.Before(unfinished.Tick.Add(24 * time.Hour)); now = now.Add(10 * time.Minute) {
+			raised = raised || slices.Contains(observe(e, asInStack(t, e.Job), now).RecentNotices(now), e.Entry.Text())
+		}
+		if !raised {
+			t.Errorf("the per-job alarms do not report the kind %q", e.Entry.Kind)
+		}
+	}
+}

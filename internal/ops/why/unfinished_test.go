@@ -1,0 +1,37 @@
+package why_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/internal/repo/unfinished"
+	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+func TestWhyPresentsEveryKindOfEntry(t *testing.T) {
+	format := shell.Solotick{Stack: "shop"}.Command
+	for _, e := range unfinished.Examples(t) {
+		for latest, tick := range map[bool]time.Time{true: unfinished.Now.Truncate(time.Hour), false: e.Entry.Last} {
+			f := why.Facts{Job: e.Job, State: e.Lock, Health: e.Report, Now: unfinished.Now, Tick: tick, Due: true, Latest: latest, FormatCommand: format}
+			f.Remember(e.Lock.Prev)
+			var out strings.Builder
+			why.Decide(f).Print(show.Screen{To: &out})
+
+			evidence := e.Entry.Text()[1:] // its first letter may be a capital
+			if e.Entry.Kind == health.KindUnfinished {
+				evidence = e.Lock.Prev.Err
+			}
+			text, command := out.String(), format(e.Entry.Steps(e.Job.Name())[0].Args...)
+			if !strings.Contains(text, evidence) || !strings.Contains(text, command+"\n") || strings.Count(text, " run report") != 1 {
+				t.Errorf("why (latest: %t) does not present the kind %q with the command %s:\n%s", latest, e.Entry.Kind, command, text)
+			}
+			if strings.Contains(text, "Nothing to do.") {
+				t.Errorf("why (latest: %t) denies the kind %q:\n%s", latest, e.Entry.Kind, text)
+			}
+		}
+	}
+}
