@@ -52,8 +52,8 @@ func (l *itemLoop) checkCycle(ctx context.Context, list itemList) error {
 	if l.at.Paged {
 		err = fmt.Errorf("singleton: page token is repeated: the next token must be new, or empty after the last page; the token is %s", quoteShort(next))
 	}
-	if remembered {
-		return err
+	if remembered { // after a cycle that has ended, the token can be this page's correct successor
+		return fmt.Errorf("%w. If the list no longer cycles, continue at this position with: %s", err, progressCommand(l.run, "--set-cursor", l.at.String()))
 	}
 	l.lap = l.lap.Remember(next)
 	return errors.Join(err, l.run.transactions.Checkpoint(ctx, l.run.lease, l.at.String(), l.note(), nil))

@@ -37,7 +37,8 @@ type Loop[T any] struct {
 	// the API rejects a stored token, every run fails until an operator restarts the list.
 	//
 	// If the next token has already been used, each run fails at that page until the API returns another
-	// token. A cycle that is longer than a run can repeat items a few times before that.
+	// token. A cycle that is longer than a run can repeat items a few times before that. It can also stop
+	// at a correct token, so the error has a command that continues the list after the API has recovered.
 	//
 	// The text "null", which json.Marshal returns for an empty [Key], also ends the list if the page's own
 	// token is a JSON object. If the token "null" returns "null", that page is discarded and the list ends.

@@ -179,7 +179,8 @@ func (c *Controls) clearOpenCursor(ctx context.Context, seen State, op string) e
 	if open.Data == "" && open.Open.Inherited == "" {
 		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: clear the cursor of one partition, or skip the tick", format(open.Tick))
 	}
-	open.Data, open.Open.Inherited = "", ""
+	open = open.Edit("")
+	open.Open.Inherited = ""
 	return c.apply(ctx, seen, edit{
 		op: op, set: lockkit.Item{lockkit.AttrCursor: open.Value()},
 		applied: func(s State) bool { return s.Cursor == "" && s.cursor.Open.Inherited == "" },
