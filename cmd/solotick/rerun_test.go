@@ -259,3 +259,18 @@ func TestRangeOfLocalRateRuleRunsDeliveredTimes(t *testing.T) {
 		w.want(exitOK, "run export --from 2026-01-20T12:17:00Z --to 2026-01-20T12:18:59Z --force --yes", "1 of 2: 2026-01-20 12:17:20", "2 of 2: 2026-01-20 12:18:20")
 	})
 }
+
+func TestPauseDoesNotExcuseFailedTickWhoseRetryItRejects(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "export", Schedule: simulation.Hourly})
+		s.PassTicks(f, 1)
+		f.Fails = true
+		s.Until(s.NextDue(f, time.Now()))
+		s.Want(exitOK, "pause export --reason repair")
+		s.Pass(12 * time.Minute)
+		f.Fails = false
+		s.Want(exitOK, "resume export")
+		s.PassTicks(f, 1)
+		s.Want(exitFailed, "status export --check", "(failed)")
+	})
+}

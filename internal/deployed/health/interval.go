@@ -77,8 +77,8 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 
 // withRun applies a run that did not complete its tick.
 func (v interval) withRun(ticks tickList, tick time.Time, cause string, scheduled bool) tickList {
-	rank := func(cause string) int {
-		return slices.Index([]string{"", CauseSkipped, CauseFailed, CausePaused}, cause)
+	rank := func(cause string) int { // a pause does not excuse a failed tick whose retry it rejects
+		return slices.Index([]string{"", CauseSkipped, CausePaused, CauseFailed}, cause)
 	}
 	if i := ticks.find(v.onTime(tick)); i >= 0 {
 		if rank(cause) > rank(ticks[i].cause) {
