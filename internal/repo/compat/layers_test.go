@@ -54,12 +54,14 @@ func buildLayer(t *testing.T, name, source string) layer {
 type pythonJob struct {
 	*testing.T
 	handler, effects string
+	env              map[string]string // the job's settings
 	db               *dynamotest.DB
 }
 
 func newPythonJob(t *testing.T, handler string) *pythonJob {
 	t.Helper()
-	return &pythonJob{T: t, handler: handler, effects: filepath.Join(t.TempDir(), "effects")}
+	env := map[string]string{"SOLOTICK_SPEC": `{"name": "report", "schedule": "rate(1 minute)"}`}
+	return &pythonJob{T: t, handler: handler, effects: filepath.Join(t.TempDir(), "effects"), env: env}
 }
 
 func (j *pythonJob) deploy(l layer) *wrappertest.Function {
@@ -69,11 +71,10 @@ func (j *pythonJob) deploy(l layer) *wrappertest.Function {
 		j.Fatal(err)
 	}
 	python := strings.TrimSpace(string(output(j.T, root, "python3", "-c", "import sys; print(sys.executable)")))
+	env := map[string]string{"PYTHONPATH": l.client, "EFFECTS": j.effects}
+	maps.Copy(env, j.env)
 	f := wrappertest.New(j.T, lambda.Function{
-		Bootstrap: l.wrapper, Args: []string{python, "-B", "runtime.py", j.handler}, Root: root, Timeout: time.Minute,
-		Env: map[string]string{
-			"SOLOTICK_SPEC": `{"name": "report", "schedule": "rate(1 minute)"}`, "PYTHONPATH": l.client, "EFFECTS": j.effects,
-		},
+		Bootstrap: l.wrapper, Args: []string{python, "-B", "runtime.py", j.handler}, Root: root, Timeout: time.Minute, Env: env,
 	})
 	if j.db == nil {
 		j.db = f.DB
@@ -111,6 +112,7 @@ func TestLayersRunEachOthersPrograms(t *testing.T) {
 			t.Run("downgrade/"+name, func(t *testing.T) { newPythonJob(t, handler).finishUnder(current, marking, failing) })
 		}
 	}
+	retrySkippedAcross(t, marking, current)
 	t.Run("downgrade/long jobs", func(t *testing.T) { finishInterruptedIn(t, markSource) })
 }
 

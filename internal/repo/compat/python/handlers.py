@@ -51,3 +51,27 @@ def tokens(event):
 
     if solotick.current().items(list_page=list_page, key=str, handle=lambda key, _: step(event, key)):
         step(event, "publish")
+
+
+def totals(event):
+    """Adds one line to its partition's result for each item. The final step reports the number of lines."""
+    run = solotick.current()
+    results = os.environ["EFFECTS"] + ".partition"
+    if run.final:
+        total = 0
+        for partition in range(run.partitions):
+            with open(f"{results}{partition}") as result:
+                total += len(result.readlines())
+        step(event, f"total={total}")
+        return
+
+    def handle(key, _):
+        if event["do"] == "skip":
+            raise solotick.Skip("invalid")
+        step(event, key)
+        with open(f"{results}{run.partition}", "a") as result:
+            print(key, file=result)
+
+    open(f"{results}{run.partition}", "a").close()
+    if run.items(lambda after: ([key for key in "1234" if key > after], False), str, handle) and event["do"] == f"after {run.partition}":
+        raise ConnectionError(f"step after {run.partition} timed out")
