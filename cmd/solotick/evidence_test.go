@@ -187,6 +187,24 @@ func TestFailedTicksBeyondOneQueryOutliveDisabledRuleAndPause(t *testing.T) {
 	})
 }
 
+func TestPausedTicksOutliveShortDisappearance(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+		s.Want(exitOK, "pause export --reason repair")
+		s.DropTicks = true
+		s.PassTicks(f, 2)
+		s.DropTicks = false
+		s.Want(exitOK, "resume export")
+		for _, f.Bypass = range []bool{true, false} {
+			s.Deploy(f)
+			s.Pass(12 * time.Minute)
+		}
+		s.PassTicks(f, 1)
+		if missed := listed(s).Missed; len(missed) != 1 || missed[0].Count != 2 || !missed[0].Expected {
+			s.Errorf("got the missed ticks %+v, want two of the pause", missed)
+		}
+	})
+}
+
 func TestDeletedLockMakesNoCompletedTickMissedOrOverdue(t *testing.T) {
 	for name, schedule := range map[string]string{"frequent": "cron(0/5 * * * ? *)", "nightly": simulation.Nightly} {
 		t.Run(name, func(t *testing.T) {

@@ -25,8 +25,7 @@ func (r Report) CheckQueries() []history.Query {
 	return intervalQueries(from, time.Time{}, r.Done.IsZero())
 }
 
-// unrecorded returns the ticks that have used up their time, and are newer than all recorded ticks. The
-// ticks of a current pause are left for later, because the lock item shows that pause.
+// unrecorded returns the ticks that have used up their time, and are newer than all recorded ticks.
 func (r Report) unrecorded(l *ledger) tickList {
 	if !r.TracksMissed() {
 		return nil
@@ -36,8 +35,7 @@ func (r Report) unrecorded(l *ledger) tickList {
 		ticks = ticks.with(m)
 	}
 	return slices.DeleteFunc(ticks, func(m missedTick) bool {
-		recorded := len(l.ticks) > 0 && !m.due.After(l.ticks[len(l.ticks)-1].due.Add(m.times.early()))
-		return recorded || (r.Paused && m.cause == CausePaused)
+		return len(l.ticks) > 0 && !m.due.After(l.ticks[len(l.ticks)-1].due.Add(m.times.early()))
 	})
 }
 

@@ -147,9 +147,13 @@ func pausedBetween(w history.Watched, records Records, now time.Time) (from, to 
 	if to = pauseEnd(w); w.Rests {
 		to = now
 	}
-	if p := records.Lock.Paused; p != nil && !records.Lock.Rests { // the pause has expired
+	if p := records.Lock.Paused; p != nil {
 		began(p.At)
-		to = later(to, p.Until)
+		if records.Lock.Rests {
+			to = now
+		} else { // the pause has expired
+			to = later(to, p.Until)
+		}
 	}
 	for _, entry := range records.History {
 		switch d := entry.Detail.(type) {
