@@ -8,6 +8,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
 // listedJob is the part of the output of status that these tests check.
@@ -268,6 +269,33 @@ func TestTickWithTwoEntriesHasOneCommand(t *testing.T) {
 			s.Errorf("want one command:\n%s", out)
 		}
 		runListedCommands(s, f)
+	})
+}
+
+func TestNewIgnoredErrorDoesNotReplaceEarlierOnes(t *testing.T) {
+	long := &simulation.Function{Schedule: simulation.Hourly, Spec: `{"finishWithin":"1h"}`, Items: 3, FailAt: 1}
+	afterFirstTick(t, long, func(s *simulation.Installation, f *simulation.Function) {
+		f.IgnoresError = true
+		s.PassTicks(f, 3)
+		f.IgnoresError = false
+		runListedCommands(s, f)
+	})
+}
+
+// Lambda retries the blocked tick after the operator has bypassed the lock.
+func TestBlockedTickAsksToCheckLog(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+		end := s.DB.Inject(dynamotest.Fault{Kind: dynamotest.FaultThrottle, Count: -1, Match: func(r dynamotest.FaultRequest) bool {
+			return strings.Contains(string(r.Body), "LOCK#")
+		}})
+		s.Until(s.NextDue(f, time.Now()))
+		end()
+		for _, f.Bypass = range []bool{true, false} {
+			s.Deploy(f)
+			s.Pass(12 * time.Minute)
+		}
+		s.PassTicks(f, 1)
+		s.Want(exitFailed, "status export --check", "(failed)", "check the log first")
 	})
 }
 

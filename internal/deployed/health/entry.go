@@ -81,7 +81,7 @@ type Prerequisite int
 
 // The prerequisites of a remedy, in the order of their steps.
 const (
-	CheckLog      Prerequisite = iota // no run is recorded, so the tick may have run without the lock
+	CheckLog      Prerequisite = iota // no run is known to have held the lock, so the tick may have run without the lock
 	FixCause                          // otherwise the rerun has the same result
 	EventTime                         // the handler must read the event's time; see [NeedsEventTime]
 	RerunUpstream                     // the upstream jobs may have the same gap

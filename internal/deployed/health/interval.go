@@ -46,17 +46,25 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 	for _, entry := range records.History {
 		var cause string
 		var source events.Kind
+		blocked := false
 		switch d := entry.Detail.(type) {
 		case events.RunStarted:
 			cause, source = CauseFailed, d.TickSource
 		case events.RunEnded:
 			cause, source = causeOf(d.Outcome), d.TickSource
+			blocked = d.Outcome == string(singleton.Blocked)
 			if completes(d) {
 				completed = append(completed, cmp.Or(d.RunsTick, d.Tick))
 			}
 		}
 		if cause != "" {
 			ticks = v.withRun(ticks, entry.Detail.About().Tick, cause, isScheduled(source))
+		}
+		if !blocked {
+			continue
+		}
+		if i := ticks.find(v.onTime(entry.Detail.About().Tick)); i >= 0 {
+			ticks[i].blocked = true
 		}
 	}
 	if v.since.IsZero() {

@@ -215,22 +215,6 @@ func workLeftEntry(u control.Undone) Entry {
 	return e
 }
 
-func (r Report) ignoredEntries() (entries []Entry) {
-	if i := r.Lock.Ignored; i != nil {
-		entries = append(entries, ignoredEntry(*i))
-	}
-	if i := r.past.ignored; i != nil && !slices.ContainsFunc(entries, func(e Entry) bool { return e.Includes(i.Tick) }) {
-		e := ignoredEntry(*i)
-		e.Level = Healthy // status does not read the history
-		entries = append(entries, e)
-	}
-	return entries
-}
-
-func ignoredEntry(i control.IgnoredError) Entry {
-	return Entry{Kind: KindIgnoredError, First: i.Tick, Last: i.Tick, Count: 1, At: i.At, Level: Incomplete, Ignored: i, Remedy: forceTick(i.Tick, FixCause)}
-}
-
 // firstDue returns the first due time in (since, last]. It returns last if there is none, or if it
 // is unknown.
 func (r Report) firstDue(since, last time.Time) time.Time {

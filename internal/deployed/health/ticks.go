@@ -12,6 +12,8 @@ type missedTick struct {
 	cause  string // see [MissedTicks]
 	times  *timetable
 	passed time.Time // when a later tick completed; zero until then
+	// blocked reports that a run could not reach the lock, so a bypass may have followed before its retry.
+	blocked bool
 }
 
 // delivers reports whether a scheduled tick is the delivery of m. A manual run can choose any tick up
@@ -90,14 +92,14 @@ func (l tickList) ranges() (all []MissedTicks) {
 			all[n].Count++
 			all[n].passed = later(all[n].passed, m.passed)
 		} else {
-			all = append(all, MissedTicks{First: m.due, Last: m.due, Count: 1, Cause: m.cause, times: m.times, passed: m.passed})
+			all = append(all, MissedTicks{First: m.due, Last: m.due, Count: 1, Cause: m.cause, times: m.times, passed: m.passed, blocked: m.blocked})
 		}
 	}
 	return all
 }
 
 func (m MissedTicks) continuesWith(next missedTick) bool {
-	alike := m.Cause == next.cause && m.passed.IsZero() == next.passed.IsZero()
+	alike := m.Cause == next.cause && m.blocked == next.blocked && m.passed.IsZero() == next.passed.IsZero()
 	sameTimes := m.times.fingerprint == next.times.fingerprint && m.times.rule == next.times.rule
 	return alike && sameTimes && m.times.from(m.Last).Next(m.Last).Equal(next.due)
 }

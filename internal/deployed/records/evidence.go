@@ -30,7 +30,7 @@ func (s *Store) Read(ctx context.Context, job string, r health.Report) (Evidence
 }
 
 // ReadForCheck is like [Store.Read], but costs no request for a healthy job that catches up. It omits
-// such a job's older gaps and unrecorded skips, which were reported when they arose.
+// such a job's older gaps and errors, and its unrecorded skips, which add nothing to its alerts.
 func (s *Store) ReadForCheck(ctx context.Context, job string, r health.Report) (Evidence, error) {
 	return s.read(ctx, job, r, false)
 }
