@@ -20,8 +20,10 @@ func (r Report) PendingRetry(now time.Time) (tick time.Time, pending bool) {
 	switch {
 	case run == nil:
 		return time.Time{}, false
-	case run.Tick.IsZero() || r.times == nil:
+	case run.Tick.IsZero():
 		return time.Time{}, true
+	case r.times == nil: // without a schedule, the previous tick is unknown
+		return time.Time{}, false
 	}
 	return run.Tick, r.followsDone(run.Tick) && now.Before(run.Tick.Add(r.job.Takes))
 }
