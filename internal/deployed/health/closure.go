@@ -91,6 +91,16 @@ func (r Report) closable(tick time.Time) bool {
 	return !tick.IsZero() && !r.job.Tickless && (!r.job.CatchesUp() || !tick.After(r.Lock.Tick))
 }
 
+// ClosableUntil returns the latest time that a closure of a range may include. A later tick is not listed,
+// but can still fail, and the closure would hide that.
+func (r Report) ClosableUntil() time.Time {
+	until := later(r.Done, r.outOfTime())
+	for _, e := range r.Unfinished().All() {
+		until = later(until, e.Last)
+	}
+	return until
+}
+
 // The errors of [Report.CheckClose].
 var (
 	ErrNothingToClose = errors.New("no unfinished work is listed for these ticks")

@@ -98,7 +98,11 @@ func (r Report) WithCompletions(entries []history.Entry) Report {
 func (r Report) overdueAfter(since time.Time) Report {
 	watched := r.watched
 	watched.Since = later(watched.Since, since)
-	late, _ := missed(r.job, r.Done, watched, r.delivered, r.at)
+	done := r.Done
+	if r.job.Spec.Schedule == "" { // the expected interval counts from the last completion alone
+		done = later(done, since)
+	}
+	late, _ := missed(r.job, done, watched, r.delivered, r.at)
 	if late.Equal(r.Overdue) {
 		return r
 	}

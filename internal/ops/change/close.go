@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -42,6 +43,10 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	}
 	if err != nil {
 		return Changed{}, fmt.Errorf("cannot close %s of %s: %w", ticks, name, err)
+	}
+	if until := r.ClosableUntil(); first.Before(last) && until.Before(last.Truncate(time.Minute)) {
+		last = slices.MaxFunc([]time.Time{first, until}, time.Time.Compare)
+		ticks = e.describeTicks(first, last)
 	}
 	effect := fmt.Sprintf("%s will no longer list the unfinished work of %s. No run will do that work", name, ticks)
 	if err := e.Confirm(effect); err != nil {

@@ -1,0 +1,27 @@
+package health_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+func TestClosureOfJobWithoutSchedule(t *testing.T) {
+	spec := job.Spec{Name: "report", ExpectedInterval: time.Hour, Timeout: time.Minute}
+	j := catalog.FromManifest(manifest.Job{Spec: spec, Function: "report" + trigger.LocalAlias})
+	r := health.Assess(j, control.State{Tick: hour(9)}, history.Watched{}, time.Time{}, listedAt)
+
+	for last, want := range map[int]time.Time{9: hour(10), 10: hour(11), 12: {}} {
+		closed := r.WithClosures(health.Closures{{First: hour(9), Last: hour(last), At: listedAt}})
+		if !closed.Overdue.Truncate(time.Minute).Equal(want) {
+			t.Errorf("closed up to hour %d: overdue since %v, want %v", last, closed.Overdue, want)
+		}
+	}
+}
