@@ -9,10 +9,10 @@ import (
 
 func TestCloseRangeKeepsTickThatFailsLater(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
-		f := failTicks(s, &simulation.Function{}, 2)
-		f.Takes = 20 * time.Second
+		f := failTicks(s, &simulation.Function{Timeout: 2 * time.Minute}, 2)
+		f.Takes = 90 * time.Second
 		f.Fails = true
-		s.Until(s.NextDue(f, time.Now()).Add(15 * time.Second))
+		s.Until(s.NextDue(f, time.Now()).Add(30 * time.Second))
 		s.Want(exitOK, closeExport+"today..today")
 
 		s.Pass(15 * time.Minute)
@@ -33,6 +33,6 @@ func TestForcedRangeWarnsOfTickThatLambdaHasRetried(t *testing.T) {
 		f.Fails = false
 		s.Pass(5 * time.Minute)
 		s.Answers = "n\n"
-		s.Want(exitFailed, rerun, "The tick of 2000-01-03 05:00 UTC is not listed as missed")
+		s.Want(exitFailed, rerun, "probably completed: the tick of 2000-01-03 05:00 UTC")
 	})
 }

@@ -78,6 +78,9 @@ func listedCautions(listed dispatch.Listed, zone *time.Location) (cautions []str
 	if listed.Requires(health.CheckLog) {
 		cautions = append(cautions, strings.TrimSuffix(health.CheckLogFirst, "."))
 	}
+	if ticks := listed.NotMissed; len(ticks) > 0 {
+		cautions = append(cautions, "the range also has work that is not listed as missed, and is probably completed: "+describeTicks(ticks, zone))
+	}
 	if !listed.Closed.IsZero() {
 		cautions = append(cautions, fmt.Sprintf("the tick of %s was %s", show.Moment(listed.Closed, zone), change.DescribeClosure(listed.Closure, zone)))
 	}

@@ -15,6 +15,9 @@ type Listed struct {
 	// Closed is the newest of the ticks that an operator has closed, or zero. Closure is its closure.
 	Closed  time.Time
 	Closure health.Closure
+	// NotMissed has the ticks that are neither listed nor closed, if other ticks are listed as missed. A
+	// retry may have completed them since a report suggested their range.
+	NotMissed []time.Time
 
 	job   health.Job
 	ticks []time.Time
@@ -33,10 +36,15 @@ func ListedFor(ctx context.Context, c *operator.Client, j health.Job, ticks []ti
 	}
 	l.Entries = slices.DeleteFunc(r.Unfinished().All(), func(e health.Entry) bool { return !includesAny(j, e, ticks) })
 	closures, _ := c.Closures(ctx, j) // the report has none if nothing is listed
+	anyMissed := slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return e.Kind == health.KindMissed })
 	for _, tick := range ticks {
-		listed := func(e health.Entry) bool { return includesAny(j, e, []time.Time{tick}) }
-		if closure, found := closures.Of(tick); found && !slices.ContainsFunc(l.Entries, listed) {
+		if slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return includesAny(j, e, []time.Time{tick}) }) {
+			continue
+		}
+		if closure, found := closures.Of(tick); found {
 			l.Closed, l.Closure = tick, closure
+		} else if anyMissed {
+			l.NotMissed = append(l.NotMissed, tick)
 		}
 	}
 	return l
