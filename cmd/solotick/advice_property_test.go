@@ -60,6 +60,7 @@ func (o *onCall) play() {
 		o.askWhy()
 		o.PassTicks(o.job, 1)
 	}
+	o.checkRecoveries()
 	o.respond()
 	o.PassTicks(o.job, 1)
 	o.respond()
@@ -78,6 +79,20 @@ func (o *onCall) play() {
 	}
 	for _, open := range o.OpenIncidents() {
 		o.Errorf("pager: afterwards, an incident is open: %s", open.Summary)
+	}
+}
+
+// checkRecoveries checks that each recovery so far names the ticks that it leaves behind.
+func (o *onCall) checkRecoveries() {
+	for _, m := range o.Messages() {
+		if o.plan.catchesUp() || !strings.HasSuffix(m.Subject, "recovered") || strings.Contains(m.Text, "missed") {
+			continue
+		}
+		missing, _ := o.Audit(o.job, m.At.Add(-o.grace-time.Minute))
+		missing = slices.DeleteFunc(slices.DeleteFunc(missing, o.mayStayMissing), o.mayLookHealthy)
+		if len(missing) > 0 {
+			o.Errorf("the recovery at %s does not name the missing work: %v", m.At, missing)
+		}
 	}
 }
 
@@ -116,7 +131,7 @@ func (o *onCall) mayRepeat(d simulation.Due) bool {
 // mayLookHealthy has the exemptions for work that is listed, but does not affect the job's health: gaps, and
 // entries from a pause or a skip.
 func (o *onCall) mayLookHealthy(d simulation.Due) bool {
-	return o.dueDuring(d.At, "pause", "bad item") || o.dueBeforeEndOf(d.At, "skip")
+	return o.dueDuring(d.At, "pause") || o.dueBeforeEndOf(d.At, "skip")
 }
 
 // mayAwaitNextTick returns the exemption for work that the job's next run covers.
@@ -166,11 +181,23 @@ func (o *onCall) respond() {
 			o.Fatalf("why repeats the command %s", previous)
 		}
 		previous = steps[first].Command
-		if !o.closeWhatRan(steps[first]) {
-			o.run(steps[first], exitOK)
-		}
+		o.follow(steps[first], steps[first+1:])
 	}
 	o.Error("60 commands are not enough")
+}
+
+// follow runs a remedy of why. If the log shows that all its work is done, it runs the closing command that
+// follows instead.
+func (o *onCall) follow(remedy adviceStep, rest []adviceStep) {
+	dues := o.duesOf(remedy)
+	allRan := len(dues) > 0 && !slices.ContainsFunc(dues, func(d simulation.Due) bool { return !o.isDone(d) })
+	offersClose := len(rest) > 0 && rest[0].has("--close")
+	switch {
+	case allRan && offersClose && saysCheckLog.MatchString(remedy.Text):
+		o.run(rest[0], exitOK)
+	case !o.closeWhatRan(remedy):
+		o.run(remedy, exitOK)
+	}
 }
 
 // askWhy checks what the reports say, and returns the steps of why.
@@ -278,7 +305,7 @@ func (o *onCall) duesOf(step adviceStep) []simulation.Due {
 }
 
 func (o *onCall) filled(step adviceStep) string {
-	return strings.ReplaceAll(step.Command, "FIRST_TICK", o.Dues(o.job)[0].String())
+	return strings.NewReplacer("FIRST_TICK", o.Dues(o.job)[0].String(), "--reason ...", "--reason done").Replace(step.Command)
 }
 
 // run runs a printed command. It checks the exit code and the effect, and records the announced repeats.
@@ -293,8 +320,8 @@ func (o *onCall) run(step adviceStep, codes ...int) {
 	}
 	o.Pass(time.Minute)
 	undone := slices.DeleteFunc(o.duesOf(step), o.isDone)
-	if out.Code == exitOK && len(undone) > 0 {
-		o.Errorf("%s: succeeded without the work of %v", step.Command, undone)
+	if len(undone) > 0 && (out.Code == exitOK || step.has("--force")) { // a later tick can supersede an unforced run
+		o.Errorf("%s: did not do the work of %v", step.Command, undone)
 	}
 	_, after := o.Audit(o.job, time.Now())
 	for _, d := range after {

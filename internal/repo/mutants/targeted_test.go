@@ -32,7 +32,7 @@ func targetedMutants() map[target]mutant {
 		{"internal/deployed/discovery", "TestFindReadsFlexibleWindowInMinutes"}: one("discovery reads the flexible window as seconds",
 			"../internal/deployed/discovery/schedule.go", "MaximumWindowInMinutes)) * time.Minute", "MaximumWindowInMinutes)) * time.Second"),
 		{observerDir, "TestUnrecordedCompletionWithLateEventIsNotMissed"}: one("the ledger forgets a completion that the lock lacks",
-			"../internal/deployed/health/completion.go", "e.run.Forced || !e.run.Marked || ", "e.run.Forced || "),
+			"../internal/deployed/health/completion.go", "e.completes = completes(d)", "e.completes = completes(d) && d.Marked"),
 		{observerDir, "TestFailureAfterCursorEditAlertsAgain"}: one("a cursor edit does not renew the alert",
 			"../internal/deployed/alert/again.go", "resumed, edited := o.Interventions()", "resumed, _ := o.Interventions()\n\tedited := resumed"),
 		{"internal/base/itemloop", "TestNewestDropsOldestKeys"}: one("a full key set keeps its oldest keys",
