@@ -171,7 +171,7 @@ func (o *onCall) respond() {
 		}
 	}
 	previous := ""
-	for range 60 {
+	for range 150 {
 		steps := o.askWhy()
 		first := slices.IndexFunc(steps, adviceStep.isRemedy)
 		if first < 0 || o.Failed() {
@@ -183,7 +183,7 @@ func (o *onCall) respond() {
 		previous = steps[first].Command
 		o.follow(steps[first], steps[first+1:])
 	}
-	o.Error("60 commands are not enough")
+	o.Error("150 commands are not enough")
 }
 
 // follow runs a remedy of why. If the log shows that all its work is done, it runs the closing command that

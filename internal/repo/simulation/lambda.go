@@ -58,8 +58,8 @@ func newVersion(config accounttest.Object) version {
 	v.wrapped = v.variables[wrapperVariable] == "/opt/solotick"
 	runtime := text(config["Runtime"])
 	mayBeGo := runtime == "" || runtime == "go1.x" || strings.HasPrefix(runtime, "provided")
-	usesLibrary := mayBeGo && v.variables[describe.Spec] != ""
-	v.locks = v.wrapped || usesLibrary && config[unlockedField] == nil
+	usesLibrary := mayBeGo && v.variables[describe.Spec] != "" && config[unlockedField] == nil
+	v.locks = v.wrapped || usesLibrary
 	invokeConfig, _ := config["EventInvokeConfig"].(accounttest.Object)
 	if retries, ok := invokeConfig["MaximumRetryAttempts"].(int); ok {
 		v.retries = retries
