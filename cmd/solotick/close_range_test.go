@@ -36,3 +36,17 @@ func TestForcedRangeWarnsOfTickThatLambdaHasRetried(t *testing.T) {
 		s.Want(exitFailed, rerun, "probably completed: the tick of 2000-01-03 05:00 UTC")
 	})
 }
+
+func TestClosedGapStaysClosedAfterScheduleEdit(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := failTicks(s, &simulation.Function{Runtime: simulation.GoStart}, 1)
+		s.Want(exitOK, "progress export --skip --reason 'the source data is lost'")
+		s.Want(exitOK, closeExport+"03:00")
+		s.PassTicks(f, 1)
+		s.Want(exitOK, "why export", "Nothing to do.")
+
+		s.Reschedule(f, "cron(45 * * * ? *)")
+		s.PassTicks(f, 2)
+		s.Want(exitOK, "why export", "Nothing to do.")
+	})
+}

@@ -13,6 +13,9 @@ type Closure struct {
 	// fires at any second.
 	First time.Time `json:"first,omitzero"`
 	Last  time.Time `json:"last,omitzero"`
+	// Since is the earliest [Entry.Since] that was closed. A schedule edit can change the first tick of
+	// such an entry.
+	Since time.Time `json:"since,omitzero"`
 	// Trigger is set instead of the ticks to close the incident of a trigger that is off, deleted or bypassed.
 	Trigger bool      `json:"trigger,omitempty"`
 	At      time.Time `json:"at"` // later evidence is not hidden
@@ -58,7 +61,12 @@ func (c Closure) end() time.Time {
 // hide reports whether one closure names all ticks of an entry, and is newer than its evidence. Missed
 // ticks are closed individually, before they form entries.
 func (all Closures) hide(e Entry) bool {
-	return slices.ContainsFunc(all, func(c Closure) bool { return c.names(e.First) && c.names(e.Last) && !e.At.After(c.At) })
+	return slices.ContainsFunc(all, func(c Closure) bool { return c.hides(e) })
+}
+
+func (c Closure) hides(e Entry) bool {
+	includesStart := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
+	return (includesStart || c.names(e.First)) && c.names(e.Last) && !e.At.After(c.At)
 }
 
 // WithClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
@@ -91,14 +99,22 @@ func (r Report) closable(tick time.Time) bool {
 	return !tick.IsZero() && !r.job.Tickless && (!r.job.CatchesUp() || !tick.After(r.Lock.Tick))
 }
 
-// ClosableUntil returns the latest time that a closure of a range may include. A later tick is not listed,
-// but can still fail, and the closure would hide that.
-func (r Report) ClosableUntil() time.Time {
-	until := later(r.Done, r.outOfTime())
+// NewClosure returns the closure of the ticks from first to last. It omits the newest ticks of a range if they
+// are not listed yet, because they can still fail.
+func (r Report) NewClosure(first, last time.Time) Closure {
+	c := Closure{First: first, Last: last, At: r.at}
+	until := later(first, later(r.Done, r.outOfTime()))
 	for _, e := range r.Unfinished().All() {
 		until = later(until, e.Last)
+		startsEarlier := !e.Since.IsZero() && (c.Since.IsZero() || e.Since.Before(c.Since))
+		if startsEarlier && c.hides(e) {
+			c.Since = e.Since
+		}
 	}
-	return until
+	if until.Before(last.Truncate(time.Minute)) {
+		c.Last = until
+	}
+	return c
 }
 
 // The errors of [Report.CheckClose].

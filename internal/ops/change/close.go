@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -44,15 +43,13 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if err != nil {
 		return Changed{}, fmt.Errorf("cannot close %s of %s: %w", ticks, name, err)
 	}
-	if until := r.ClosableUntil(); first.Before(last) && until.Before(last.Truncate(time.Minute)) {
-		last = slices.MaxFunc([]time.Time{first, until}, time.Time.Compare)
-		ticks = e.describeTicks(first, last)
-	}
+	closure := r.NewClosure(first, last)
+	ticks = e.describeTicks(closure.First, closure.Last)
 	effect := fmt.Sprintf("%s will no longer list the unfinished work of %s. No run will do that work", name, ticks)
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
-	closure := health.Closure{First: first, Last: last, At: c.Now(), By: e.By, Reason: e.Reason}
+	closure.By, closure.Reason = e.By, e.Reason
 	if err := c.Records.Close(ctx, name, closure); err != nil {
 		return Changed{}, c.AWS.Explain(err, "dynamodb:UpdateItem", c.TableLabel())
 	}
