@@ -99,7 +99,7 @@ type Record struct {
 	again   bool        // the job has a new problem, although its state may be the same
 	notices *noticeNews // nil unless the next alert mentions completed ticks
 	move    *move       // nil unless the job may have been renamed
-	subject State       // the alert's subject, if it is [closed] or [off]
+	subject State       // the alert's subject, if it is not the State
 	test    bool        // the alert only tests a route
 	items   *itemNews   // nil unless the next alert mentions items
 }

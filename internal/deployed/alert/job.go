@@ -13,7 +13,8 @@ func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
 	if j.HasTrigger() && j.Label != "" && !r.HadTrigger() {
 		r.Seen = checked.UnixMilli()
 	}
-	if j.Found != nil {
+	mayHideTrigger := j.Problem != "" && !j.HasTrigger() // a check after the correction decides whether it is lost
+	if j.Found != nil && !mayHideTrigger {
 		r.Trigger = j.Trigger.Name()
 		r.Ends = max(j.Ends.UnixMilli(), 0)
 	}

@@ -36,7 +36,9 @@ func (r Record) Lose(l Loss) Record {
 	case !l.Confirmed:
 	case l.Closure != nil:
 		r = r.closeTrigger(*l.Closure)
-		r.Job.Disabled = true // the next check must not find the loss again
+		// The next check must not find the loss again.
+		r.Trigger = ""
+		r.Job.Schedule = ""
 		if !l.Remains {
 			r.State = Disappeared
 		}
@@ -44,6 +46,14 @@ func (r Record) Lose(l Loss) Record {
 		r = r.withEvidence(Observation{Report: health.Report{Lock: l.Lock}}, state).enter(state, l.Reason)
 	}
 	return r
+}
+
+// Retire is like [Record.Disappear], for a lock that remains a job without a trigger. The record stays,
+// so that the lock's last failure does not alert again.
+func (r Record) Retire(now time.Time) Record {
+	r.Closed = now.UnixMilli()
+	r.subject = Disappeared // unless the job has an incident to close
+	return r.dismiss("its trigger was removed, replaced or cannot be read, so its ticks are no longer monitored")
 }
 
 // Reopen returns the record of a bypass for which an earlier release has stored only the incident.

@@ -126,7 +126,7 @@ func (r Record) topic() string {
 		return "test"
 	case change == Bypassed:
 		return "bypasses the lock"
-	case change == closed, change == off:
+	case change == closed, change == off, change == Disappeared:
 		return change.String()
 	}
 	return r.State.String()

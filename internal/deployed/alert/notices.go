@@ -177,8 +177,8 @@ func (o Observation) RecentNotices(now time.Time) (texts []string) {
 // Change returns the subject of the record's alert, and the reason.
 func (r Record) Change() (_ State, reason string) {
 	switch r.subject {
-	case closed:
-		return closed, r.Reason
+	case closed, Disappeared:
+		return r.subject, r.Reason
 	case off:
 		return off, outsideDates
 	default:

@@ -29,6 +29,15 @@ func (r Record) lostSpared(o Observation) bool {
 	return r.Spared != 0 && o.misses(time.UnixMilli(r.Spared))
 }
 
+// withSparedCause stores a lost tick that the lock item no longer shows, so that closing the tick ends
+// the incident.
+func (r Record) withSparedCause(o Observation) Record {
+	if r.CauseTick == 0 && r.lostSpared(o) {
+		r.CauseTick = r.Spared
+	}
+	return r
+}
+
 // failedBeforeClosure reports whether the job's failure is a run that preceded the closure of its incident.
 func (r Record) failedBeforeClosure(o Observation, now time.Time) bool {
 	if o.Lock.Chain != nil || o.Report.Problem() != "" {

@@ -95,7 +95,7 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 	case waiting:
 		r = r.withWait(o, now)
 	case opened:
-		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now).withBlock(o)
+		r = r.withEvidence(o, found).withCause(o, now).withSparedCause(o).enter(found, reason).withBlock(o)
 	case reopened:
 		r.Blocked = 0
 		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now).withBlock(o)

@@ -63,7 +63,12 @@ func (c *check) update(p polledJob) alert.Update {
 	before := c.known[p.job.Spec.Name]
 	p.TriggerName = p.job.Trigger.Name()
 	p.Incomplete = p.err != nil
-	r := before.WithJob(p.job, c.began).Next(p.Observation, p.at)
+	r := before.WithJob(p.job, c.began)
+	// A lost job is not polled, so this trigger was removed on purpose.
+	if retired := before.HadTrigger() && !r.HadTrigger(); retired && p.job.Found != nil && p.job.Problem == "" {
+		return alert.Update{Before: before, After: r.Retire(p.at), Alerts: true, Observation: p.Observation, At: p.at}
+	}
+	r = r.Next(p.Observation, p.at)
 	// An open alert has an older cause, so it must not hide that the job can no longer run.
 	newlyBlocked := before.Job.Problem == "" && p.job.Problem != "" && !p.Paused
 	staysOpen := r.State == before.State && (r.State == alert.Failing || r.State == alert.Overdue)

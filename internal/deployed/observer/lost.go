@@ -62,8 +62,10 @@ func (o *Observer) findLost(ctx context.Context, c *check) error {
 // withoutTrigger returns the known jobs that discovery no longer finds, or finds without their trigger.
 func (c *check) withoutTrigger() (all []lostJob) {
 	listed := map[string]catalog.Job{}
+	functions := map[string]bool{}
 	for _, j := range c.Jobs {
 		listed[j.Spec.Name] = j
+		functions[discovery.FunctionName(j.Name())] = true
 	}
 	for _, lock := range slices.Sorted(maps.Keys(c.known)) {
 		r := c.known[lock]
@@ -71,6 +73,7 @@ func (c *check) withoutTrigger() (all []lostJob) {
 		switch {
 		case r.Job.Label == "": // a job of a stack
 		case remains && (j.HasTrigger() || !r.HadTrigger()):
+		case !r.HadTrigger() && r.State != alert.Bypassed && functions[r.Name()]: // the function has got its first trigger
 		case remains && j.Problem != "" && r.LostAt == 0: // invalid settings can hide a trigger, and have their own alert
 		default:
 			since := time.UnixMilli(cmp.Or(r.LostAt, c.began.UnixMilli()))
