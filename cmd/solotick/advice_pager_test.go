@@ -16,11 +16,11 @@ import (
 // stopsTicks lists the causes that must page. The other causes are exempt:
 //
 //   - During a table outage, the observer cannot store an incident. It must raise the table's alarm instead.
-//   - A pause is deliberate, and a disabled trigger pages at the next check without a lost tick.
-//   - A function that no longer uses solotick in $LATEST has been uninstalled.
+//   - A pause is deliberate.
+//   - A job with after has no trigger that could bypass its lock, so it only disappears.
 //   - The observer can start an undelivered tick of a long job itself.
 //   - Ticks with skipped items, ignored errors or work left are completed.
-var stopsTicks = []string{"fail", "lost events", "kill", "timeout", "init", "undelivered", "delete", "rollback"}
+var stopsTicks = []string{"fail", "lost events", "kill", "timeout", "init", "undelivered", "disable", "delete", "rollback", "bypass"}
 
 // A pagerWatch observes the pager from the start of a fault.
 type pagerWatch struct {
@@ -74,9 +74,13 @@ func (w pagerWatch) check() {
 			w.Errorf("pager: Lambda's retry completed every tick, but got the page %s", pages[0].Summary)
 		}
 	case w.cause == "undelivered" && w.isDone(simulation.Due{At: w.firstTick}):
-	case slices.Contains(stopsTicks, w.cause) && !time.Now().Before(w.deadline) && !w.wasOpen:
-		if len(pages) == 0 || pages[0].At.After(w.deadline) {
+	case w.cause == "bypass" && w.plan.Kind == "after":
+	case slices.Contains(stopsTicks, w.cause) && !time.Now().Before(w.deadline):
+		if !w.wasOpen && (len(pages) == 0 || pages[0].At.After(w.deadline)) {
 			w.Errorf("pager: no incident by %s for the tick %s", w.deadline, w.firstTick)
+		}
+		if len(w.OpenIncidents()) == 0 {
+			w.Error("pager: the fault lasts, but no incident is open")
 		}
 	}
 }
