@@ -355,3 +355,16 @@ func TestLateRuleWithInputTransformerMissesNoTick(t *testing.T) {
 		s.Want(exitOK, "status export --check")
 	})
 }
+
+func TestFailedTickIsListedAsSoonAsItIsPassed(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: "cron(* * * * ? *)"}, func(s *simulation.Installation, f *simulation.Function) {
+		s.Until(time.Now().Truncate(time.Minute).Add(80 * time.Second))
+		f.Fails = true
+		s.Pass(2 * time.Minute) // a tick and its first retry fail
+		f.Fails = false
+		s.Pass(time.Minute)
+		if job := listed(s); job.Health != "missed" || len(job.Missed) != 1 || job.Missed[0].Cause != "failed" {
+			s.Errorf("status reports %+v, want a failed tick", job)
+		}
+	})
+}
