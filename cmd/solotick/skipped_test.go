@@ -117,7 +117,7 @@ func TestRetrySendsOnlySkippedItems(t *testing.T) {
 			c.want(exitOK, retry, "loop runs again")
 			c.wantSent("u000", "u117", "u199")
 			c.want(exitOK, "why export --at "+c.at(0), "Nothing to do")
-			c.want(exitFailed, retry, "none are recorded")
+			c.want(exitFailed, retry, "no skipped items to retry: none are recorded")
 			c.wantSent()
 		})
 	}

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/solotick/solotick/internal/base/itemloop"
 )
 
 // nullToken is what json.Marshal returns for the missing key after a Scan's last page. It can also be a real
@@ -50,15 +52,15 @@ func (l *itemLoop) checkCycle(ctx context.Context, list itemList) error {
 	}
 	err := repeatedKeyError(next)
 	if l.at.Paged {
-		err = fmt.Errorf("singleton: page token is repeated: the next token must be new, or empty after the last page; the token is %s", quoteShort(next))
+		err = fmt.Errorf("singleton: %s: first fix the API or list function; the token is %s", itemloop.RepeatedToken, quoteShort(next))
 	}
-	if remembered { // after a cycle that has ended, the token can be this page's correct successor
-		return fmt.Errorf("%w. If the list no longer cycles, continue at this position with: %s", err, progressCommand(l.run, "--set-cursor", l.at.String()))
+	if remembered { // the token may be correct by now, so `solotick why` prints the command that continues
+		return err
 	}
 	l.lap = l.lap.Remember(next)
 	return errors.Join(err, l.run.transactions.Checkpoint(ctx, l.run.lease, l.at.String(), l.note(), nil))
 }
 
 func repeatedKeyError(key string) error {
-	return fmt.Errorf("singleton: item key is repeated: keys must be unique, and List must return only the items after the given key; the key is %s", quoteShort(key))
+	return fmt.Errorf("singleton: %s: keys must be unique, and List must return only the items after the given key; the key is %s", itemloop.RepeatedKey, quoteShort(key))
 }

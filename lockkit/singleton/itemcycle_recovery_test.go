@@ -3,7 +3,7 @@ package singleton_test
 import (
 	"context"
 	"fmt"
-	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -36,8 +36,7 @@ func TestClearCursorRestartsListOfFinalHandler(t *testing.T) {
 }
 
 // If a list goes back only once, the repeated token is the correct successor of its page.
-func TestRepeatedTokenErrorNamesRemedy(t *testing.T) {
-	suggested := regexp.MustCompile(`--set-cursor '(.*)'`)
+func TestSettingStoredCursorForgetsRepeatedToken(t *testing.T) {
 	playCases(t, map[string]resumeCase{
 		"list goes back once": {want: "[a b c b c d] done 2", play: func(y *story) any {
 			pages := map[string]listedPage{"": {"a", "2"}, "2": {"b", "3"}, "3": {"c", "4"}, "4": {"d", ""}}
@@ -53,11 +52,10 @@ func TestRepeatedTokenErrorNamesRemedy(t *testing.T) {
 				return failure
 			}
 			y.deliverOften(work)
-			command := suggested.FindStringSubmatch(fmt.Sprint(failure))
-			if command == nil {
+			if !strings.Contains(fmt.Sprint(failure), "page token is repeated") {
 				return failure
 			}
-			y.setCursor(command[1])
+			y.setCursor(y.look("job").Cursor)
 			return y.deliverOften(work)
 		}},
 	})

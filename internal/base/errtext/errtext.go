@@ -8,8 +8,9 @@ import (
 )
 
 var (
-	// prefix matches a package's name at the start of one of an error's clauses.
-	prefix = regexp.MustCompile(`(^|[:;] |\n)(?:(?:lockkit|singleton): )+`)
+	// prefix matches a package's name at the start of one of an error's clauses, together with
+	// the error type and code that a client adds to it.
+	prefix = regexp.MustCompile(`(^|[:;] |\n)(?:(?:RunError: )?RunRefused: )?(?:(?:lockkit|singleton): )+`)
 	// request matches the AWS SDK's error. Its groups are the service, the operation and the cause.
 	request = regexp.MustCompile(`(?s)(?:; last attempt: |: )operation error ([\w ]+): (\w+), ` +
 		`(?:exceeded maximum number of attempts, \d+, )?(?:https response error StatusCode: \d+, RequestID: [^,]*, )?(?:api error )?(.+)`)

@@ -9,6 +9,8 @@ import (
 var plainCases = []struct{ text, want string }{
 	{"", ""},
 	{"disk full", "disk full"},
+	{"RunError: RunRefused: singleton: page token is repeated", "page token is repeated"},
+	{"RunRefused: singleton: page token is repeated", "page token is repeated"},
 	{"no singleton: use a pool", "no singleton: use a pool"},
 	{"upload: operation error S3: PutObject, api error AccessDenied: no", "upload: operation error S3: PutObject, api error AccessDenied: no"},
 	{`singleton: job "a": lockkit: disk full`, `job "a": disk full`},

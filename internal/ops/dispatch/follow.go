@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
@@ -46,7 +47,7 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 			if ran.raised {
 				verb = "failed"
 			}
-			r.Report(fmt.Sprintf("Tick %s: the run %s, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), verb, ran.Error))
+			r.Report(fmt.Sprintf("Tick %s: the run %s, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), verb, errtext.Plain(ran.Error)))
 			crashed, ran.Error = false, ""
 		}
 		if !s.Tick.Before(ran.Tick) || !worthWaiting(s, c.Now()) || slices.ContainsFunc(failedRuns(s), isNew) {

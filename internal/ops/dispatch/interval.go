@@ -77,7 +77,7 @@ func (b *Backfill) originalStart(start time.Time, ignoredError bool) time.Time {
 		b.Report(text + "from " + show.Moment(start, operator.Zone(b.Job)) + ".")
 		return start
 	}
-	b.Report(text + "which has no start.")
+	b.Report(text + "which includes everything up to the tick.")
 	// Without a start in the event, a function uses its default interval, and a job with After fails.
 	if spec := b.Job.Spec; b.Retries() || spec.ExpectedInterval > 0 || spec.After != "" {
 		return start

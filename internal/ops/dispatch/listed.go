@@ -59,7 +59,7 @@ func includesAny(j health.Job, e health.Entry, dues []time.Time) bool {
 func (l Listed) Resumes() bool {
 	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool {
 		endsAtTick := slices.ContainsFunc(l.ticks, func(due time.Time) bool { return sameTick(l.job, due, e.Last) })
-		return endsAtTick && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
+		return endsAtTick && e.Kind == health.KindWorkLeft && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
 	})
 }
 

@@ -71,6 +71,9 @@ func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.T
 	}
 	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) { return sendTick(ctx, c, j, tick, input, onOld) })
 	ran = out.result()
+	if j.Adopted() && out.Failed != "" && ran.Outcome == operator.NoOutcome { // as under `solotick up`
+		ran = ran.withException(out.Payload)
+	}
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
 	if err == nil && ran.Outcome == "" {
 		err = fmt.Errorf("function %s did not return a run result: check that the function is a solotick job", j.Function)

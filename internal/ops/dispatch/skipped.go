@@ -73,9 +73,16 @@ func lacksPages(s control.State, tick time.Time) bool {
 // Retries reports whether the backfill handles only skipped items.
 func (b *Backfill) Retries() bool { return itemloop.IsRetry(b.token.id) }
 
+// noSkipsError wraps [ErrNotRetried] without its text, which would suggest that items remain.
+type noSkipsError string
+
+func (e noSkipsError) Error() string { return string(e) }
+func (noSkipsError) Unwrap() error   { return ErrNotRetried }
+
 func (b *Backfill) noSkips() error {
-	return fmt.Errorf("%w: none are recorded for tick %s of %s, so nothing was run; see `%s`",
-		ErrNotRetried, show.Moment(b.Ticks[0], operator.Zone(b.Job)), b.Job.Spec.Name, b.FormatCommand("why", b.Job.Spec.Name))
+	const text = "no skipped items to retry: none are recorded for tick %s of %s, or an earlier retry has handled them. Nothing was run; see `%s`"
+	name := b.Job.Spec.Name
+	return noSkipsError(fmt.Sprintf(text, show.Moment(b.Ticks[0], operator.Zone(b.Job)), name, b.FormatCommand("why", name)))
 }
 
 // listedSkips returns the tick's skipped items that the lock item lists.

@@ -54,29 +54,31 @@ func (j Status) addUnfinished(add func(name string, c show.Cell)) {
 		if e.Kind == health.KindUnfinished { // the rows of the job's state describe it
 			continue
 		}
-		text := e.Text() + "."
+		highlight := e.Level != health.Healthy || e.Kind == health.KindGap
+		add(e.Label(), show.Cell{Text: e.Text() + ".", Highlight: highlight})
 		for i, step := range e.Steps(j.Job) {
 			switch {
 			case !advised[step.Text]:
-				text += " " + step.Text
+				add("", show.Cell{Text: step.Text})
 			case i > 0:
-				text += " Or close it:"
+				add("", show.Cell{Text: "Or close it:"})
 			}
-			text += " " + j.quote(step.Args)
+			add("", j.commandCell(step.Args))
 			advised[step.Text] = true
 		}
-		add(e.Label(), show.Cell{Text: text, Highlight: e.Level != health.Healthy || e.Kind == health.KindGap})
 	}
 	if list.Incomplete {
 		add("more", show.Cell{Text: "this list is incomplete, so more work may be unfinished"})
 	}
 }
 
-func (j Status) quote(args []string) string {
-	if j.command == nil {
-		return "`" + shell.Solotick{}.Command(args...) + "`"
+// commandCell returns an indented command, for a row of its own.
+func (j Status) commandCell(args []string) show.Cell {
+	format := j.command
+	if format == nil {
+		format = shell.Solotick{}.Command
 	}
-	return "`" + j.command(args...) + "`"
+	return show.Cell{Text: "  " + format(args...), Command: true}
 }
 
 // unfinishedSummary returns a label for each kind of unfinished work that the job's state does not show.

@@ -87,7 +87,7 @@ func cursorNotes(f *Facts) (notes []string) {
 
 // cursorSteps returns the edits that unblock a job which fails at the same position in every run.
 func cursorSteps(f *Facts) []Step {
-	return slices.Concat(moveCursor(f), acceptOrRestartLoops(f), skipFailedItems(f), restartLists(f))
+	return slices.Concat(moveCursor(f), acceptOrRestartLoops(f), skipFailedItems(f), unblockLists(f))
 }
 
 func moveCursor(f *Facts) []Step {
@@ -136,19 +136,23 @@ func skipFailedItems(f *Facts) (steps []Step) {
 	return steps
 }
 
-// restartLists explains how to restart a list whose run failed at a page token but not at an item.
-func restartLists(f *Facts) (steps []Step) {
-	const text = "Only if the API rejects the stored page token, restart the list. That repeats the items of earlier pages, with the same idempotency keys:"
+// unblockLists explains how to continue or restart a list whose run failed, but not at an item.
+func unblockLists(f *Facts) (steps []Step) {
+	const (
+		proceed = "First fix the list, so that it never returns to an earlier page. Only if runs still fail with this error, continue at the stored position:"
+		restart = "Only if the API rejects the stored page token, restart the list. That repeats the items of earlier pages, with the same idempotency keys:"
+	)
 	for _, p := range positions(f) {
-		at, _ := itemloop.Parse(p.cursor)
+		at, err := itemloop.Parse(p.cursor)
 		run := p.lock.Prev
 		failed := !p.lock.Held() && run != nil && Reason(run.Outcome) == Failed
-		if at.Token == "" || !p.ownsLastRun || !failed {
-			continue
-		}
-		if !itemloop.Blames(run.Err, at.Next) {
+		switch {
+		case err != nil, p.cursor == "", !p.ownsLastRun, !failed:
+		case at.Cycled(run.Err): // an edit makes the loop forget the repeated token, which may now be correct
+			steps = append(steps, p.edit(f, p.cursor).introduce(proceed))
+		case at.Token != "" && !itemloop.Blames(run.Err, at.Next):
 			flags := append([]string{"--set-cursor", itemloop.Cursor{Paged: true}.String()}, p.flags...)
-			steps = append(steps, f.change("progress", flags...).introduce(text))
+			steps = append(steps, f.change("progress", flags...).introduce(restart))
 		}
 	}
 	return steps

@@ -51,8 +51,8 @@ func (f *Facts) SortRuns() {
 	slices.SortStableFunc(f.Runs, func(a, b events.Detail) int { return b.About().At.Compare(a.About().At) })
 }
 
-// BetterTick returns the tick that the job's last run left unfinished, if that tick explains the
-// job's state better than diagnosis a does. Otherwise it returns the zero time.
+// BetterTick returns the tick of the job's last run, if that tick explains the job's state better than
+// diagnosis a does. Otherwise it returns the zero time.
 func (f *Facts) BetterTick(a Diagnosis) time.Time {
 	s := f.State
 	if !f.Latest {
@@ -62,6 +62,9 @@ func (f *Facts) BetterTick(a Diagnosis) time.Time {
 		return s.Chain.Tick
 	}
 	last := cmp.Or(s.Run, s.Prev)
+	if a.Reason == Covered && f.superseded() && last != nil && last.Tick.Equal(s.Tick) { // a manual tick did the work
+		return s.Tick
+	}
 	if last == nil || !last.Tick.After(s.Tick) || last.Tick.Equal(f.Tick) {
 		return time.Time{}
 	}

@@ -146,6 +146,9 @@ func endOfPause(f *Facts) Step {
 		return f.command("resume").introduce(fmt.Sprintf("Resume the job when you are ready; %s:", covers))
 	}
 	left := show.Between(f.Now, p.Until.Add(time.Minute/2), time.Minute) // to the nearest minute
+	if p.Until.Sub(f.Now) < time.Minute {
+		left = show.Between(f.Now, p.Until, 0)
+	}
 	return f.command("resume").introduce(fmt.Sprintf("The pause expires in %s, and %s. To resume now:", left, covers))
 }
 

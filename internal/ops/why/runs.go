@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -174,11 +176,20 @@ func requestFailed(f *Facts) *finding {
 	if r == nil || !r.Tick.Equal(f.Tick) {
 		return nil
 	}
-	found := &finding{reason: Failed, text: requestFailure(f, r), next: f.runTick().introduce(fixAndRerun), says: failedRequest}
+	found := &finding{reason: Failed, text: requestFailure(f, r), next: runAfterError(f, r.Error), says: failedRequest}
 	if singleton.Outcome(r.Outcome).Err() {
 		found.reason = Reason(r.Outcome)
 	}
 	return found
+}
+
+// runAfterError suggests a run after a failed invocation. If the job only declined the tick, as it does
+// during a pause, there is nothing to fix.
+func runAfterError(f *Facts, message string) Step {
+	if strings.Contains(message, trigger.NotRun) {
+		return f.runTick().introduce("To run it now:")
+	}
+	return f.runTick().introduce(fixAndRerun)
 }
 
 func requestFailure(f *Facts, r *events.ControlChanged) string {
@@ -212,7 +223,7 @@ func deadLetter(f *Facts) *finding {
 	if l == nil {
 		return nil
 	}
-	found := &finding{reason: DeadLetter, next: f.runTick().introduce(fixAndRerun)}
+	found := &finding{reason: DeadLetter, next: runAfterError(f, l.Error)}
 	how := fmt.Sprintf("failed all %d attempts", l.Attempts)
 	last := f.State.Prev
 	isLast := last != nil && last.RequestID == l.RequestID

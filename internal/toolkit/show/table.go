@@ -22,6 +22,7 @@ type Screen struct {
 type Cell struct {
 	Text      string
 	Highlight bool
+	Command   bool // a list does not wrap the text, so that it can be copied
 }
 
 const (
@@ -145,7 +146,11 @@ func (s Screen) List(head []string, row []Cell) {
 		if c.Text == "" {
 			continue
 		}
-		for n, line := range wrap(Clean(c.Text), max(0, s.Width-widest-gap)) {
+		width := max(0, s.Width-widest-gap)
+		if c.Command {
+			width = 0
+		}
+		for n, line := range wrap(Clean(c.Text), width) {
 			name := head[i]
 			if n > 0 {
 				name = ""
