@@ -71,11 +71,12 @@ func wantLostTicksListed(s *simulation.Installation, f *simulation.Function) {
 func runListedCommands(s *simulation.Installation, f *simulation.Function) {
 	s.Helper()
 	for range 10 {
-		commands := listedCommands(s.Shell("status export"))
-		if len(commands) == 0 {
+		_, command, found := strings.Cut(s.Shell("status export").Stdout, "`solotick ")
+		if !found {
 			break
 		}
-		s.Want(exitOK, commands[0])
+		command, _, _ = strings.Cut(command, "`")
+		s.Want(exitOK, command)
 		s.Pass(time.Minute)
 	}
 	s.Want(exitOK, "status export --check")
@@ -235,8 +236,8 @@ func TestTickThatMayHaveRunWithoutLockAsksToCheckLog(t *testing.T) {
 		f.Bypass = false
 		s.Deploy(f)
 		s.PassTicks(f, 1)
-		_, command, _ := strings.Cut(s.Want(exitFailed, "status export --check", "check the log first").Stdout, "close the entry instead:\n")
-		command, _, _ = strings.Cut(strings.TrimSpace(command), "\n")
+		_, command, _ := strings.Cut(s.Want(exitFailed, "status export --check", "check the log first").Stdout, "close the entry instead: `")
+		command, _, _ = strings.Cut(command, "`")
 		s.Want(exitOK, command+" --yes")
 		s.Want(exitOK, "status export --check")
 	})
@@ -264,7 +265,7 @@ func TestTickWithTwoEntriesHasOneCommand(t *testing.T) {
 		f.BadItem, f.IgnoresError = func(item int) bool { return item == 0 }, true
 		s.PassTicks(f, 1)
 		f.BadItem, f.IgnoresError = nil, false
-		if out := s.Want(exitFailed, "status export --check", "ignored error", "skipped items"); len(listedCommands(out)) != 1 {
+		if out := s.Want(exitFailed, "status export --check", "ignored error", "skipped items"); strings.Count(out.Stdout, "`solotick ") != 1 {
 			s.Errorf("want one command:\n%s", out)
 		}
 		runListedCommands(s, f)

@@ -39,7 +39,7 @@ func testForcedRunInterval(t *testing.T) {
 	if err := w.DB.Put(testTable, item); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitOK, "status report", "not covered", "2025-06-15", "  solotick run report --tick 2025-10-09T08:53:20Z --force\n")
+	w.want(exitOK, "status report", "not covered", "2025-06-15", "`solotick run report --tick 2025-10-09T08:53:20Z --force`")
 	w.want(exitOK, "run report --yes --force --tick "+time.Unix(1760000000, 0).UTC().Format(time.RFC3339), "was completed")
 	if since.Unix() != 1750000000 {
 		t.Errorf("since %s, want the beginning of the gap", since)

@@ -37,7 +37,7 @@ func TestAdviceForMissedTickOfPlainJob(t *testing.T) {
 			f.Fails = fails
 			s.PassTicks(f, 1)
 		}
-		for _, width := range []int{50, 0} {
+		for _, width := range []int{50, 200} {
 			s.Width = width
 			commands := listedCommands(s.Solotick("status", "report"))
 			if len(commands) != 2 || !strings.HasSuffix(commands[0], "--force") || !strings.HasSuffix(commands[1], "--reason ...") {

@@ -81,6 +81,14 @@ func (j Status) commandCell(args []string) show.Cell {
 	return show.Cell{Text: "  " + format(args...), Command: true}
 }
 
+// inline returns a cell's text for use within a sentence.
+func inline(c show.Cell) string {
+	if c.Command {
+		return "`" + strings.TrimSpace(c.Text) + "`"
+	}
+	return c.Text
+}
+
 // unfinishedSummary returns a label for each kind of unfinished work that the job's state does not show.
 func (j Status) unfinishedSummary() (c show.Cell) {
 	var seen []health.Kind
