@@ -51,6 +51,7 @@ func newNightlyReport(t *testing.T) *nightlyReport {
 		world: &world{T: t, testAccount: account, env: map[string]string{"AWS_ENDPOINT_URL": *account.inMemory.BaseEndpoint, "USER": "jane"}},
 		sim:   s, config: config, lambda: s.Account.Cloud.Lambda,
 	}
+	w.settle = s.Settle
 	s.Account.Next = w
 	return w
 }

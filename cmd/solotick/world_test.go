@@ -26,6 +26,7 @@ type world struct {
 	env      map[string]string
 	stdin    string // standard input; empty means noninteractive
 	out, err string // output of the last command
+	settle   func() // if set, waits for the observer to handle the events of a command
 }
 
 func newWorld(t *testing.T, more ...job.Spec) *world {
@@ -57,6 +58,9 @@ func (w *world) solotick(args ...string) int {
 	code := run(ctx, args, console{
 		Getenv: w.getenv, AWS: w.inMemory, In: iotest.OneByteReader(strings.NewReader(w.stdin)), Out: &stdout, Err: &stderr, Interactive: w.stdin != "",
 	})
+	if w.settle != nil {
+		w.settle()
+	}
 	w.out, w.err = stdout.String(), stderr.String()
 	if strings.ContainsAny(w.out+w.err, "\x1b\x07\u009b") {
 		w.Errorf("%v: a control character reaches the terminal: %q", args, w.out+w.err)
