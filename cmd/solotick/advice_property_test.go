@@ -44,6 +44,8 @@ func TestAdviceProperties(t *testing.T) {
 type onCall struct {
 	*incident
 	warned map[time.Time]bool // due times whose repeat the advice announced
+	// listDropped reports that the latest why said that its list lacks older entries.
+	listDropped bool
 }
 
 func (o *onCall) play() {
@@ -134,6 +136,12 @@ func (o *onCall) mayLookHealthy(d simulation.Due) bool {
 	return o.dueDuring(d.At, "pause") || o.dueBeforeEndOf(d.At, "skip")
 }
 
+// mayBeDropped is the exemption for evidence that has expired early, because newer skipped items or ignored
+// errors have displaced it. It applies only to the job's health, and only while why says so.
+func (o *onCall) mayBeDropped(d simulation.Due) bool {
+	return o.listDropped && o.dueDuring(d.At, "bad item", "ignore")
+}
+
 // mayAwaitNextTick returns the exemption for work that the job's next run covers.
 func (o *onCall) mayAwaitNextTick() func(simulation.Due) bool {
 	if !o.plan.catchesUp() {
@@ -171,10 +179,14 @@ func (o *onCall) respond() {
 		}
 	}
 	previous := ""
-	for range 150 {
+	for range len(o.Dues(o.job)) + 10 {
 		steps := o.askWhy()
 		first := slices.IndexFunc(steps, adviceStep.isRemedy)
-		if first < 0 || o.Failed() {
+		if o.Failed() {
+			return
+		}
+		if first < 0 {
+			o.askAboutDroppedTicks()
 			return
 		}
 		if steps[first].Command == previous {
@@ -183,7 +195,34 @@ func (o *onCall) respond() {
 		previous = steps[first].Command
 		o.follow(steps[first], steps[first+1:])
 	}
-	o.Error("150 commands are not enough")
+	o.Error("a command for each tick is not enough")
+}
+
+// askAboutDroppedTicks follows the note of an incomplete list. It asks about each tick whose history shows
+// skipped items or an ignored error, and runs that tick's remedy.
+func (o *onCall) askAboutDroppedTicks() {
+	missing, _ := o.Audit(o.job, time.Now().Add(-5*time.Minute))
+	for _, d := range missing {
+		if !o.mayBeDropped(d) || o.isDone(d) {
+			continue
+		}
+		steps, _ := o.why("--at", d.String())
+		if first := slices.IndexFunc(steps, adviceStep.isRemedy); first >= 0 {
+			o.follow(steps[first], steps[first+1:])
+		}
+	}
+}
+
+// why returns the steps and the notes that the command prints.
+func (o *onCall) why(flags ...string) (steps []adviceStep, notes string) {
+	var why struct {
+		Next, Command string
+		Also          []adviceStep
+		Notes         []string
+	}
+	o.JSON(&why, append([]string{"why", "report"}, flags...)...)
+	o.Note("why: %+v", why)
+	return append([]adviceStep{{Text: why.Next, Command: why.Command}}, why.Also...), strings.Join(why.Notes, "\n")
 }
 
 // follow runs a remedy of why. If the log shows that all its work is done, it runs the closing command that
@@ -202,13 +241,8 @@ func (o *onCall) follow(remedy adviceStep, rest []adviceStep) {
 
 // askWhy checks what the reports say, and returns the steps of why.
 func (o *onCall) askWhy() []adviceStep {
-	var why struct {
-		Next, Command string
-		Also          []adviceStep
-	}
-	o.JSON(&why, "why", "report")
-	o.Note("why: %+v", why)
-	steps := append([]adviceStep{{Text: why.Next, Command: why.Command}}, why.Also...)
+	steps, notes := o.why()
+	o.listDropped = strings.Contains(notes, "why report --at TIME")
 
 	missing, _ := o.Audit(o.job, time.Now().Add(-o.grace-time.Minute))
 	missing = slices.DeleteFunc(missing, o.mayStayMissing)
@@ -221,7 +255,7 @@ func (o *onCall) askWhy() []adviceStep {
 	}
 	var status struct{ Jobs []struct{ Health string } }
 	o.JSON(&status, "status", "report")
-	missing = slices.DeleteFunc(missing, o.mayLookHealthy)
+	missing = slices.DeleteFunc(slices.DeleteFunc(missing, o.mayLookHealthy), o.mayBeDropped)
 	if len(missing) > 0 && status.Jobs[0].Health == "healthy" {
 		o.Errorf("status says healthy, but work is missing: %v", missing)
 	}

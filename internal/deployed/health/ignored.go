@@ -45,8 +45,8 @@ func (l *ledger) recordIgnored(i control.IgnoredError) {
 		return
 	}
 	oldest := max(slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Rerun != 0 }), 0)
-	if dropped := l.Ignored[oldest]; dropped.Rerun == 0 { // the list is incomplete until that error would have expired
-		l.Dropped = max(l.Dropped, dropped.At-(MissedRetention-ignoredLifetime).Milliseconds())
+	if dropped := l.Ignored[oldest]; dropped.Rerun == 0 {
+		l.dropUntil(fromMilli(dropped.At).Add(ignoredLifetime))
 	}
 	l.Ignored = slices.Delete(l.Ignored, oldest, oldest+1)
 }

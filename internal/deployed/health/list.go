@@ -20,6 +20,8 @@ type List struct {
 	// Incomplete reports that the job may have more unfinished work, because a limit was reached or a
 	// record could not be read.
 	Incomplete bool
+	// Dropped reports that a limit has removed evidence, so only the history still shows that work.
+	Dropped bool
 
 	omitted []Entry
 }
@@ -89,7 +91,10 @@ func (r Report) Unfinished() List {
 	for i, e := range entries {
 		entries[i] = r.withCircumstances(e)
 	}
-	return bounded(entries, r.MissedUnread != nil || r.ledger.dropped(r.at) || skipsDisplaced(r.Lock, entries))
+	dropped := r.ledger.dropped(r.at) || skipsDisplaced(r.Lock, entries)
+	list := bounded(entries, r.MissedUnread != nil || dropped)
+	list.Dropped = dropped
+	return list
 }
 
 // withCircumstances applies the rules that are the same for every kind of entry.

@@ -113,6 +113,23 @@ func skipsDisplaced(s control.State, entries []Entry) bool {
 	return slices.ContainsFunc(entries, func(e Entry) bool { return e.Kind == KindSkippedItems })
 }
 
+// recordDisplacement notes if newer skipped items have pushed those of a tick off the lock item. The lock
+// item no longer shows that after its remaining items are handled.
+func (l *ledger) recordDisplacement(s control.State, completed, now time.Time) {
+	if !s.Exists { // it may have been unreadable
+		return
+	}
+	oldest := fromMilli(l.OldestSkip)
+	gone := !oldest.IsZero() && len(itemsOf(s.Skipped, oldest)) == 0
+	if gone && len(s.Skipped) >= events.MaxSkipped && !sameMinute(oldest, completed) {
+		l.dropUntil(now.Add(skipsLifetime))
+	}
+	l.OldestSkip = 0
+	if len(s.Skipped) > 0 {
+		l.OldestSkip = toMilli(s.Skipped[0].Tick)
+	}
+}
+
 // applies reports whether the items are still unhandled, and have not expired.
 func (o overflow) applies(s control.State, now time.Time) bool {
 	tick, at := fromMilli(o.Tick), fromMilli(o.At)

@@ -140,6 +140,9 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 	}
 	if err := f.Health.MissedUnread; err != nil {
 		notes = append(notes, "Missed ticks are unknown: "+err.Error())
+	} else if f.shown.Dropped {
+		notes = append(notes, fmt.Sprintf("This list is incomplete, because older entries exceeded a limit. Find their ticks with `%s`, and then run `%s` for each.",
+			f.command("history").line, f.command("why", "--at", "TIME").line))
 	} else if f.shown.Incomplete {
 		notes = append(notes, "The job has more unfinished work than this list shows. Run this command again after you have done the steps.")
 	}
