@@ -215,7 +215,7 @@ func TestLongJobs(t *testing.T) {
 				return ""
 			})
 		}
-		d.wantAlert(t, "split is failing", "the source is unavailable", "solotick --stack "+longStack+" why split")
+		d.wantAlert(t, "split is failing", "the source is unavailable", "solotick --stack "+longStack+" --region eu-central-1 why split")
 		deploy(5)
 		d.wantRows(t, tick, 30, 3)
 		_, err = d.db.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: new("rows"), Key: outage})
