@@ -36,10 +36,11 @@ func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j he
 		}
 		return nil
 	}
+	sentences := []string{what}
 	for _, text := range cautions {
-		what += ". " + strings.ToUpper(text[:1]) + text[1:]
+		sentences = append(sentences, strings.ToUpper(text[:1])+text[1:])
 	}
-	return t.confirm(ctx, what, false)
+	return t.confirm(ctx, strings.Join(sentences, ". "), false)
 }
 
 // forcedEffect completes the sentence "This runs JOB for TICKS". The resumes argument is true if one of

@@ -343,8 +343,8 @@ func TestLateRuleWithInputTransformerMissesNoTick(t *testing.T) {
 		})
 		s.Until(simulation.Night.Add(-30 * time.Second))
 		s.Must(s.Check())
-		for _, second := range []time.Duration{58, 121, 178, 238} {
-			tick := simulation.Night.Add(second * time.Second)
+		for _, second := range []int{58, 121, 178, 238} {
+			tick := simulation.Night.Add(time.Duration(second) * time.Second)
 			s.Until(tick)
 			s.Must(s.Invoke(f.Name, []byte(`{"tick": "`+tick.UTC().Format(time.RFC3339)+`", "report": "sales"}`)).Err)
 			s.Settle()

@@ -114,7 +114,8 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 	}
 	counts := []slog.Attr{slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
 	reopened := m.events.queue(ctx, c, ch.updates)
-	changed, storeOnly := ch.publish, append(ch.storeOnly, reopened...)
+	changed := ch.publish
+	storeOnly := slices.Concat(ch.storeOnly, reopened)
 	if len(changed)+len(storeOnly) == 0 {
 		return counts, nil
 	}

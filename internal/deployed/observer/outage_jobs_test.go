@@ -47,7 +47,7 @@ func (a outageJobs) takeCalls() map[string]int {
 // runDue does what `solotick run --due --yes` does. It returns each job's outcome, or the reason that
 // it did not run.
 func (a outageJobs) runDue(ctx context.Context) map[string]string {
-	client, jobs := a.Client() //nolint:contextcheck // only the runs are interrupted
+	client, jobs := a.Client()
 	all, err := dispatch.DueTicks(ctx, client, jobs)
 	a.Must(err)
 	result := map[string]string{}

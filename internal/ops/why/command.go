@@ -1,6 +1,9 @@
 package why
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Command is a suggested command line. The zero value means no command.
 type Command struct {
@@ -37,7 +40,7 @@ func (f *Facts) command(verb string, flags ...string) Command {
 
 // change builds a command that needs the operator's reason.
 func (f *Facts) change(verb string, flags ...string) Command {
-	return f.command(verb, append(flags[:len(flags):len(flags)], "--reason", "...")...)
+	return f.command(verb, append(slices.Clip(flags), "--reason", "...")...)
 }
 
 func (f *Facts) watch() Command {

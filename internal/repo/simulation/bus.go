@@ -40,7 +40,7 @@ func (e *environment) PutEvents(_ context.Context, in *eventbridge.PutEventsInpu
 		if err != nil {
 			return nil, err
 		}
-		e.s.onEvent(event)
+		e.s.onEvent(event) //nolint:contextcheck // the delivery outlives the request
 		out.Entries = append(out.Entries, types.PutEventsResultEntry{EventId: &id})
 	}
 	return &out, nil

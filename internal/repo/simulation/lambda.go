@@ -31,7 +31,7 @@ const lambdaRetries = 2
 
 // ErrKilled is for [Function.Work] to return. The function's process then ends as if it had run out of
 // memory: it neither releases its lock nor publishes another event.
-var ErrKilled = errors.New("Runtime exited with error: signal: killed") //nolint:staticcheck // Lambda's text
+var ErrKilled = errors.New("Runtime exited with error: signal: killed")
 
 // version is the configuration of a function or alias.
 type version struct {
@@ -217,7 +217,7 @@ type lambdaService struct{ s *Installation }
 
 // Invoke runs a function. As on Lambda, the run continues if the caller disconnects.
 func (l lambdaService) Invoke(_ context.Context, target string, payload []byte) (lambda.Result, error) {
-	wait.For(l.s.ctx, l.s.ColdStart)
+	wait.For(l.s.ctx, l.s.ColdStart) //nolint:contextcheck // the run outlives its caller
 	result := lambda.Result{RequestID: rand.Text()}
 	out := l.s.invoke(target, result.RequestID, payload) //nolint:contextcheck // the run outlives its caller
 	if errors.Is(out.Err, lambda.ErrUnknownFunction) {

@@ -153,6 +153,7 @@ func New(t *testing.T, options Options) *Installation {
 }
 
 func newInstallation(ctx context.Context, t *testing.T, options Options) *Installation {
+	t.Helper()
 	s := &Installation{
 		T: t, Account: accounttest.New(), DB: dynamotest.New(),
 		RuleSecond: 7 * time.Second, Answers: strings.Repeat("y\n", 5),

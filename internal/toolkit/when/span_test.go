@@ -31,7 +31,8 @@ func TestSpanIncludesItsLastDay(t *testing.T) {
 
 func TestSpanRejectsInvalidRange(t *testing.T) {
 	for text, want := range map[string]string{
-		"..": "FIRST..LAST", "02:00..": "FIRST..LAST", " ..02:00": "FIRST..LAST", "02:00...03:00": "FIRST..LAST",
+		"..": "FIRST..LAST", "02:00..": "FIRST..LAST", "02:00...03:00": "FIRST..LAST",
+		" ..02:00":     "FIRST..LAST", //nolint:gocritic // the start is only a space
 		"21:48..21:44": "swap", "soon..02:00": "the start", "01:00..02:00..03:00": "the end",
 	} {
 		if _, _, err := Span(text, time.UTC, spanNow); err == nil || !strings.Contains(err.Error(), want) {
