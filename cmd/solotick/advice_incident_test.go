@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -71,6 +72,7 @@ type incident struct {
 	grace  time.Duration        // from a due time until its tick is overdue
 
 	periods []faultPeriod
+	unseen  []faultPeriod // due times that no check saw overdue before a completion whose event was lost
 }
 
 // unlocked lists the causes and procedures during which the function runs without the lock.
@@ -206,7 +208,9 @@ func (i *incident) cause(name string, wait func()) {
 		f.BadItem = nil
 	case "lost events":
 		i.Copies = simulation.LoseEvents
+		began := time.Now()
 		while(&f.Fails)
+		i.noteUnseen(began)
 		i.PassTicks(f, 1)
 		i.Copies = nil
 	case "outage":
@@ -216,6 +220,15 @@ func (i *incident) cause(name string, wait func()) {
 	default:
 		i.operate(name, wait)
 	}
+}
+
+// noteUnseen records the ticks of a fault that has just ended, if the next completion precedes the first
+// check that would see them overdue.
+func (i *incident) noteUnseen(began time.Time) {
+	now := time.Now()
+	completion := later(now, i.NextDue(i.job, now).Add(-time.Minute)) // at the earliest
+	lastCheck := completion.Truncate(overdue.Every)
+	i.unseen = append(i.unseen, faultPeriod{from: later(began, lastCheck.Add(time.Minute-i.grace)), to: now})
 }
 
 // operate applies a change of an operator or a deployment while wait runs.

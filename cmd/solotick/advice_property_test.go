@@ -108,8 +108,11 @@ func (o *onCall) mayStayMissing(d simulation.Due) bool {
 }
 
 // mayBeUnseen is the exemption for a tick that has no stored event, and that no check saw overdue before
-// its schedule or lock was changed.
+// its schedule or lock was changed, or before a completion whose event was also lost.
 func (o *onCall) mayBeUnseen(d simulation.Due) bool {
+	if !o.plan.catchesUp() && slices.ContainsFunc(o.unseen, func(p faultPeriod) bool { return p.includes(d.At) }) {
+		return true
+	}
 	for n, fault := range o.periods[:max(len(o.periods)-1, 0)] {
 		leavesNoEvent := slices.Contains([]string{"outage", "undelivered", "init", "lost events"}, fault.name)
 		erased := slices.Contains([]string{"reschedule", "toggle", "disappear", "repair"}, o.periods[n+1].name)

@@ -74,13 +74,29 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 	for i, m := range ticks {
 		if m.cause == "" && m.due.After(from.Add(-time.Minute)) && !m.due.After(to) {
 			ticks[i].cause = CausePaused
+			ticks[i].blocked = m.due.Before(from) // it may have run before the pause began
 		}
 	}
 	slices.SortFunc(completed, time.Time.Compare)
 	for _, tick := range slices.Compact(completed) {
 		ticks = ticks.withoutDelivered(tick)
 	}
+	markBypassedRetries(ticks)
 	return ticks
+}
+
+// markBypassedRetries marks the failed ticks that Lambda could still retry when a tick without a recorded
+// run was due. A bypass would explain that tick, and would also have let the retry run without the lock.
+func markBypassedRetries(ticks tickList) {
+	var unrecorded time.Time
+	for i, m := range slices.Backward(ticks) {
+		switch {
+		case m.cause == "":
+			unrecorded = m.due
+		case m.cause == CauseFailed && !unrecorded.IsZero() && unrecorded.Sub(m.due) <= missedDelay:
+			ticks[i].blocked = true
+		}
+	}
 }
 
 // withRun applies a run that did not complete its tick.

@@ -12,7 +12,8 @@ type missedTick struct {
 	cause  string // see [MissedTicks]
 	times  *timetable
 	passed time.Time // when a later tick completed; zero until then
-	// blocked reports that a run could not reach the lock, so a bypass may have followed before its retry.
+	// blocked reports that the tick may have run without the lock, although it has a cause. For example, a
+	// run could not reach the lock, so a bypass may have followed before its retry.
 	blocked bool
 }
 
