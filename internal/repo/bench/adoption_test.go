@@ -55,7 +55,7 @@ func TestAdoption(t *testing.T) {
 	for _, a := range []adoption{
 		withLayer("Python", "RUNTIME_PYTHON"),
 		withLayer("Node.js", "RUNTIME_NODEJS"),
-		{language: "Go", alone: []string{build(t, "internal/repo/bench/nothing")}, adopted: []string{build(t, "internal/repo/bench/wrapped")}},
+		{language: "Go", alone: []string{build(t, "internal/repo/bench/nothing")}, adopted: []string{build(t, "internal/repo/bench/testdata/wrapped")}},
 	} {
 		a.measure(t, root)
 	}
