@@ -100,6 +100,7 @@ func (p *program) newRunner(variables map[string]string) *adopt.Runner {
 	if variables[runtimeAPI] != "" && variables[describe.Spec] == "" && variables[trigger.TableVariable] == "" {
 		runner.Logger.LogAttrs(context.Background(), slog.LevelWarn, "the observer cannot find this function, so it has no alerts; set SOLOTICK_SPEC to {}")
 	}
+	wiring.LoadRoots(runner.Client)
 	return runner
 }
 

@@ -23,8 +23,22 @@ import (
 
 // Client creates a DynamoDB client from the environment without sending a request. If a
 // variable is invalid, every request fails with that error. This keeps a mistyped endpoint
-// from falling back to AWS.
-func Client() *dynamodb.Client { return settings{}.client(os.LookupEnv) }
+// from falling back to AWS. Client also calls [LoadRoots].
+func Client() *dynamodb.Client {
+	client := settings{}.client(os.LookupEnv)
+	LoadRoots(client)
+	return client
+}
+
+// LoadRoots loads the root certificates, unless the client's endpoint has no TLS. Call it during
+// Lambda's init phase. A function with little memory has little CPU, so loading them on first use
+// can exceed the timeout for publishing a run's events.
+func LoadRoots(client *dynamodb.Client) {
+	endpoint := aws.ToString(client.Options().BaseEndpoint)
+	if !strings.HasPrefix(endpoint, "http://") {
+		_, _ = x509.SystemCertPool() // Go caches the pool, and the TLS handshake reports any error
+	}
+}
 
 func (s settings) client(lookup func(string) (string, bool)) *dynamodb.Client {
 	var cfg aws.Config
@@ -34,12 +48,6 @@ func (s settings) client(lookup func(string) (string, bool)) *dynamodb.Client {
 	}
 	if err != nil {
 		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{failRequests(err)}})
-	}
-	if !strings.HasPrefix(s.dynamoDB, "http://") {
-		// Load the root certificates during Lambda's init phase. A function with little memory has
-		// little CPU, so loading them on first use can exceed the timeout for publishing a run's
-		// events. Go caches the pool, and the TLS handshake reports any error.
-		_, _ = x509.SystemCertPool()
 	}
 	return dynamodb.NewFromConfig(forEndpoint(cfg, s.dynamoDB), func(o *dynamodb.Options) {
 		o.BaseEndpoint = base(s.dynamoDB)

@@ -27,6 +27,7 @@ func CheckOwn(variables map[string]string, own []Variable) error {
 
 // ClientFrom is like [Client], but reads solotick's variables from a map. It tolerates an SDK
 // variable that only the application's SDK accepts, as boto3 accepts AWS_RETRY_MODE=legacy.
+// The caller chooses when to call [LoadRoots].
 func ClientFrom(variables map[string]string) *dynamodb.Client {
 	return settings{tolerant: true}.client(lookupIn(variables))
 }

@@ -88,6 +88,7 @@ func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
 	if err := w.startRuntime(); err != nil {
 		return 1, w.failInit("Runtime.InvalidEntrypoint", err)
 	}
+	wiring.LoadRoots(w.runner.Client) // while the runtime initializes, to shorten the cold start
 	for err == nil {
 		err = w.serveNext()
 	}

@@ -24,6 +24,7 @@ const httpRequest = `{"version": "2.0", "routeKey": "GET /", "rawPath": "/", "he
 type adoption struct {
 	language       string
 	alone, adopted []string // commands
+	withoutTLS     bool     // the function loads no root certificates
 }
 
 // addedMiB returns what solotick adds to a figure of the function's first process. With the
@@ -52,10 +53,14 @@ func TestAdoption(t *testing.T) {
 		runtime := append(strings.Fields(os.Getenv(variable)), "app.handler")
 		return adoption{language: language, alone: runtime, adopted: append([]string{wrapper}, runtime...)}
 	}
+	goAlone := []string{build(t, "internal/repo/bench/nothing")}
+	goWrapped := []string{build(t, "internal/repo/bench/testdata/wrapped")}
 	for _, a := range []adoption{
 		withLayer("Python", "RUNTIME_PYTHON"),
 		withLayer("Node.js", "RUNTIME_NODEJS"),
-		{language: "Go", alone: []string{build(t, "internal/repo/bench/nothing")}, adopted: []string{build(t, "internal/repo/bench/testdata/wrapped")}},
+		{language: "Go", alone: goAlone, adopted: goWrapped},
+		// A Go function that sends HTTPS requests loads the root certificates anyway.
+		{language: "Go (without root certificates)", alone: goAlone, adopted: goWrapped, withoutTLS: true},
 	} {
 		a.measure(t, root)
 	}
@@ -64,8 +69,12 @@ func TestAdoption(t *testing.T) {
 func (a adoption) measure(t *testing.T, root string) {
 	t.Helper()
 	s, _ := newService(t)
-	// The endpoint has TLS, so that the function loads the root certificates, as it does on Lambda.
-	table := httptest.NewTLSServer(http.NotFoundHandler())
+	table := httptest.NewUnstartedServer(http.NotFoundHandler())
+	if a.withoutTLS {
+		table.Start()
+	} else {
+		table.StartTLS() // so that the function loads the root certificates, as it does on Lambda
+	}
 	defer table.Close()
 	env := map[string]string{"SOLOTICK_SPEC": "{}", "SOLOTICK_LOCK_TABLE": lockTable, "DYNAMODB_ENDPOINT": table.URL}
 	for name, command := range map[string][]string{"alone": a.alone, "adopted": a.adopted} {
