@@ -71,14 +71,14 @@ or error messages, so you can paste it into a bug report.`,
 			if err != nil {
 				return err
 			}
-			m, cfg, db := client.Deployed()
+			m, cfg := client.Manifest, client.AWS.Config
 			m.Jobs = nil
 			for _, j := range jobs {
 				if j.Found == nil { // stack.Adopt adds the installation's jobs below
 					m.Jobs = append(m.Jobs, j.Job)
 				}
 			}
-			stack, err := check.ReadStack(cmd.Context(), cmp.Or(t.stack, installation.Name), m, cfg.Region, check.Clients(cfg, db))
+			stack, err := check.ReadStack(cmd.Context(), cmp.Or(t.stack, installation.Name), m, cfg.Region, check.Clients(cfg, client.AWS.DynamoDB()))
 			if err != nil {
 				return err
 			}

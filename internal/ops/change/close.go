@@ -76,7 +76,7 @@ func recordClosure(ctx context.Context, c *operator.Client, e Edit, closure heal
 	if closure.First.Before(closure.Last) { // the event has only one tick
 		change.Why = operator.WithFlag("from "+closure.First.UTC().Format(time.RFC3339), e.Reason)
 	}
-	if err := c.AddToHistory(context.WithoutCancel(ctx), []events.Detail{change}); err != nil {
+	if err := addToHistory(context.WithoutCancel(ctx), c, []events.Detail{change}); err != nil {
 		done.Warning = "the closure was stored, but is missing from the history: " + err.Error()
 	}
 	return done

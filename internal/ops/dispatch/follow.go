@@ -13,6 +13,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/diagnose"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -28,7 +29,7 @@ func nextPoll(delay time.Duration) time.Duration { return min(delay*5/4, 5*time.
 // outcome. It returns early if a run fails, or if the observer no longer continues the tick. The
 // before argument is the job's state before the manual run.
 func follow(ctx context.Context, c *operator.Client, r RunRequest, before control.State, ran Ran) (Ran, error) {
-	crashed := ran.Outcome == operator.NoOutcome || strings.HasPrefix(ran.Error, trigger.RuntimeExited)
+	crashed := ran.Outcome == invocation.NoOutcome || strings.HasPrefix(ran.Error, trigger.RuntimeExited)
 	if !ran.Tick.After(before.Tick) || !ran.continues() && !crashed {
 		return ran, nil
 	}

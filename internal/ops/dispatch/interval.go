@@ -41,7 +41,7 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 	since := b.client.PreviousTick(b.Job, due)
 	if a := b.Job.Found; a != nil {
 		delivered = b.client.DeliveredTick(ctx, a, s, tick)
-		since = cmp.Or(b.client.CompletedInMinute(ctx, s, delivered), b.client.DeliveredTick(ctx, a, s, since))
+		since = cmp.Or(b.completedInMinute(ctx, s, delivered), b.client.DeliveredTick(ctx, a, s, since))
 	}
 	if b.isRange {
 		return since
@@ -160,4 +160,20 @@ func skipBefore(ctx context.Context, c *operator.Client, r RunRequest, first tim
 		r.Report(fmt.Sprintf("%s has never completed a tick, so its first interval starts at %s.", r.Job.Spec.Name, start))
 	}
 	return ctx.Err()
+}
+
+// completedInMinute returns the newest completed tick that precedes a tick within its minute, or zero.
+// A manual run can complete such a tick between two due times.
+func (b *Backfill) completedInMinute(ctx context.Context, s control.State, tick time.Time) (newest time.Time) {
+	minute := tick.Truncate(time.Minute)
+	if minute.Equal(tick) {
+		return newest
+	}
+	_, completed := b.client.RecordedTicks(ctx, s, history.Query{From: minute, To: tick})
+	for _, t := range completed {
+		if !t.Before(minute) && t.Before(tick) && t.After(newest) {
+			newest = t
+		}
+	}
+	return newest
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -63,7 +63,7 @@ func (a Invocation) result() Ran {
 		if json.Unmarshal(a.Payload, &body) != nil || body.ErrorMessage == "" {
 			body.ErrorMessage = a.Failed
 		}
-		outcome, cause := operator.OutcomeOf(body.ErrorMessage)
+		outcome, cause := invocation.OutcomeOf(body.ErrorMessage)
 		return Ran{Outcome: outcome, Error: cause}
 	}
 	var body struct {
@@ -89,7 +89,7 @@ func (r Ran) Text(zone *time.Location) string {
 	words, res := show.In(zone), r.Result
 	if res == nil || r.followed {
 		res = &singleton.Result{Outcome: singleton.Outcome(r.Outcome), Tick: r.Tick, Error: r.Error}
-		if r.Outcome == operator.NoOutcome {
+		if r.Outcome == invocation.NoOutcome {
 			res.Outcome = singleton.Failed
 		}
 	}
@@ -129,7 +129,7 @@ func (r Ran) Text(zone *time.Location) string {
 // handler's own return value instead of a solotick result, the run completed.
 func adoptedResult(lock string, tick time.Time, out Invocation, after control.State) Ran {
 	ran := out.result()
-	if out.Failed != "" && ran.Outcome == operator.NoOutcome {
+	if out.Failed != "" && ran.Outcome == invocation.NoOutcome {
 		ran = ran.withException(out.Payload)
 	}
 	last := cmp.Or(after.Prev, &control.Record{})
@@ -188,7 +188,7 @@ func (r Ran) Followed() bool { return r.followed }
 
 // resumable reports whether the run ended early, and not because an operator intervened.
 func (r Ran) resumable() bool {
-	return slices.Contains([]singleton.Outcome{singleton.Continued, singleton.OutOfTime, singleton.Failed, operator.NoOutcome}, singleton.Outcome(r.Outcome))
+	return slices.Contains([]singleton.Outcome{singleton.Continued, singleton.OutOfTime, singleton.Failed, invocation.NoOutcome}, singleton.Outcome(r.Outcome))
 }
 
 // overtaken reports whether another run got the lock, or completed a newer tick, before this run.

@@ -18,6 +18,7 @@ import (
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -71,7 +72,7 @@ func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.T
 	}
 	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) { return sendTick(ctx, c, j, tick, input, onOld) })
 	ran = out.result()
-	if j.Adopted() && out.Failed != "" && ran.Outcome == operator.NoOutcome { // as under `solotick up`
+	if j.Adopted() && out.Failed != "" && ran.Outcome == invocation.NoOutcome { // as under `solotick up`
 		ran = ran.withException(out.Payload)
 	}
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
@@ -136,9 +137,9 @@ func withResponse(request events.ControlChanged, out Invocation, err error) even
 	ran := out.result()
 	switch {
 	case err != nil:
-		request.Outcome, request.Error = operator.NoOutcome, err.Error()
+		request.Outcome, request.Error = invocation.NoOutcome, err.Error()
 	case ran.Outcome == "":
-		request.Outcome, request.Error = operator.NoOutcome, "the function did not return a run result"
+		request.Outcome, request.Error = invocation.NoOutcome, "the function did not return a run result"
 	default:
 		request.Outcome, request.Error = ran.Outcome, ran.Error
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/connect"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -28,7 +29,7 @@ func Send(ctx context.Context, c *operator.Client, j health.Job, input []byte, b
 	if a := j.Found; a != nil {
 		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because the function acquires the lock only for events from its triggers: use `solotick run`", a.Name)
 	}
-	return runManually(ctx, c, j, operator.TickOf(input), by, "", func() (Invocation, error) { return send(ctx, c, j, input) })
+	return runManually(ctx, c, j, invocation.TickOf(input), by, "", func() (Invocation, error) { return send(ctx, c, j, input) })
 }
 
 // send invokes a function synchronously. After an error, the outcome is unknown.
@@ -133,7 +134,7 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 			after, _ := c.Look(ctx, j.Spec.Name)
 			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
 			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
-				out.ran = &Ran{Outcome: operator.NoOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
+				out.ran = &Ran{Outcome: invocation.NoOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
 			}
 		}
 		return out, err

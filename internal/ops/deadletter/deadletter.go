@@ -1,4 +1,5 @@
-package operator
+// Package deadletter reads a job's dead-letter queues without deleting their messages.
+package deadletter
 
 import (
 	"cmp"
@@ -8,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -16,11 +16,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/ops/connect"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/why"
-	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -33,18 +32,18 @@ const (
 	readers           = 10               // concurrent requests per queue
 )
 
-// DeadLetters holds the messages read from one dead-letter queue.
-type DeadLetters struct {
+// Queue holds the messages read from one dead-letter queue.
+type Queue struct {
 	Letters      []why.Letter
 	More         bool // the queue may have unread messages
 	Err          error
 	PurgeCommand string // the command that purges the queue
 }
 
-// DeadLetters reads a job's dead-letter queues without deleting messages. SQS hides received
+// Read reads a job's dead-letter queues without deleting messages. SQS hides received
 // messages, so they are made visible again afterward.
-func (c *Client) DeadLetters(ctx context.Context, j health.Job) []DeadLetters {
-	queues := make([]DeadLetters, 2)
+func Read(ctx context.Context, c connect.Connection, j health.Job) []Queue {
+	queues := make([]Queue, 2)
 	var wait sync.WaitGroup
 	for i, queue := range []struct {
 		url    string
@@ -54,9 +53,9 @@ func (c *Client) DeadLetters(ctx context.Context, j health.Job) []DeadLetters {
 			continue
 		}
 		wait.Go(func() {
-			q := DeadLetters{PurgeCommand: c.AWS.Command("sqs", "purge-queue", "--queue-url", queue.url)}
-			more, err := c.readQueue(ctx, queue.url, func(m types.Message) { q.Letters = append(q.Letters, queue.decode(m)) })
-			q.More, q.Err = more, c.AWS.Explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+queue.url)
+			q := Queue{PurgeCommand: c.Command("sqs", "purge-queue", "--queue-url", queue.url)}
+			more, err := readQueue(ctx, c, queue.url, func(m types.Message) { q.Letters = append(q.Letters, queue.decode(m)) })
+			q.More, q.Err = more, c.Explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+queue.url)
 			queues[i] = q
 		})
 	}
@@ -66,8 +65,8 @@ func (c *Client) DeadLetters(ctx context.Context, j health.Job) []DeadLetters {
 
 // readQueue calls the visit function for one message at a time, then makes the messages visible
 // again. It reports whether unread messages may remain.
-func (c *Client) readQueue(ctx context.Context, url string, visit func(types.Message)) (more bool, err error) {
-	client := sqs.NewFromConfig(c.AWS.Config)
+func readQueue(ctx context.Context, c connect.Connection, url string, visit func(types.Message)) (more bool, err error) {
+	client := sqs.NewFromConfig(c.Config)
 	reading, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	var mu sync.Mutex
@@ -163,8 +162,8 @@ func failedLetter(m types.Message) why.Letter {
 		return why.Letter{Error: fmt.Sprintf("invalid message: %v", err)}
 	}
 	request := record.RequestContext
-	_, message := OutcomeOf(record.ResponsePayload.ErrorMessage)
-	tick := TickOf(record.RequestPayload)
+	_, message := invocation.OutcomeOf(record.ResponsePayload.ErrorMessage)
+	tick := invocation.TickOf(record.RequestPayload)
 	return why.Letter{
 		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Attempts: request.ApproximateInvokeCount,
 		Error: message, RequestID: request.RequestID, At: record.Timestamp,
@@ -178,7 +177,7 @@ func undeliveredLetter(m types.Message) why.Letter {
 	retries, _ := strconv.Atoi(attribute("RETRY_ATTEMPTS")) // 0 if absent
 	tick, err := time.Parse(time.RFC3339, attribute("SCHEDULED_TIME"))
 	if err != nil {
-		tick = TickOf([]byte(aws.ToString(m.Body))).Time
+		tick = invocation.TickOf([]byte(aws.ToString(m.Body))).Time
 	}
 	return why.Letter{
 		Tick: tick, Undelivered: true, Scheduled: true, Condition: attribute("EXHAUSTED_RETRY_CONDITION"), Attempts: retries + 1,
@@ -186,25 +185,15 @@ func undeliveredLetter(m types.Message) why.Letter {
 	}
 }
 
-// TickOf returns the tick in a function's input, or the zero value if the input has none.
-// events.Decode rejects an input with custom fields, so tickOf falls back to the wrapper's
-// classifier.
-func TickOf(input []byte) events.Tick {
-	if tick, err := events.Decode(input, time.Now()); err == nil {
-		return tick
-	}
-	return trigger.Config{}.Classify(input).Tick
-}
-
 // Has reports whether the run's event is in the queue, which means that its last attempt has
 // ended. It compares request IDs, because the tick may have been run again.
-func (q DeadLetters) Has(r *control.Record) bool {
+func (q Queue) Has(r *control.Record) bool {
 	return r != nil && r.RequestID != "" && slices.ContainsFunc(q.Letters, func(l why.Letter) bool { return l.RequestID == r.RequestID })
 }
 
-// CountDeadLetters returns the number of messages in a job's dead-letter queues.
-func (c *Client) CountDeadLetters(ctx context.Context, j health.Job) (*int, error) {
-	client := sqs.NewFromConfig(c.AWS.Config)
+// Count returns the number of messages in a job's dead-letter queues.
+func Count(ctx context.Context, c connect.Connection, j health.Job) (*int, error) {
+	client := sqs.NewFromConfig(c.Config)
 	n := 0
 	for _, url := range []string{j.Failed, j.Undelivered} {
 		if url == "" {
@@ -213,7 +202,7 @@ func (c *Client) CountDeadLetters(ctx context.Context, j health.Job) (*int, erro
 		const name = types.QueueAttributeNameApproximateNumberOfMessages
 		out, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{name}})
 		if err != nil {
-			return nil, c.AWS.Explain(err, "sqs:GetQueueAttributes", "the dead-letter queue "+url)
+			return nil, c.Explain(err, "sqs:GetQueueAttributes", "the dead-letter queue "+url)
 		}
 		count, err := strconv.Atoi(out.Attributes[string(name)])
 		if err != nil {
@@ -223,19 +212,3 @@ func (c *Client) CountDeadLetters(ctx context.Context, j health.Job) (*int, erro
 	}
 	return &n, nil
 }
-
-// OutcomeOf splits a failed run's error message into outcome and cause. For any other message
-// it returns [noOutcome] and the whole message.
-func OutcomeOf(message string) (outcome, cause string) {
-	if rest, is := strings.CutPrefix(message, "singleton: job "); is {
-		job, _ := strconv.QuotedPrefix(rest) // A malformed name fails the check below.
-		_, rest, _ = strings.Cut(rest[len(job):], ": ")
-		if outcome, cause, is = strings.Cut(rest, ": "); is && (singleton.Outcome(outcome).Err() || strings.HasPrefix(cause, trigger.NotRun)) {
-			return outcome, cause
-		}
-	}
-	return NoOutcome, message
-}
-
-// NoOutcome is reported for a run that failed without returning an outcome.
-const NoOutcome = "error"

@@ -1,4 +1,4 @@
-package operator
+package suggest
 
 import (
 	"slices"
@@ -22,16 +22,16 @@ func TestSimilarNames(t *testing.T) {
 		"restore":       {},
 		"":              {},
 	} {
-		if got := SimilarTo(name, names); !slices.Equal(got, want) || got == nil {
+		if got := Closest(name, names); !slices.Equal(got, want) || got == nil {
 			t.Errorf("%q: got %#v, want %q", name, got, want)
 		}
 	}
-	if long := strings.Repeat("x", 2000); len(SimilarTo(long, []string{long[:1990]})) > 0 {
+	if long := strings.Repeat("x", 2000); len(Closest(long, []string{long[:1990]})) > 0 {
 		t.Error("ten edits were accepted as a typo")
 	}
 }
 
-func TestSimilarToFindsSingleTypo(t *testing.T) {
+func TestClosestFindsSingleTypo(t *testing.T) {
 	seed.Check(t, func(r *rapid.T) {
 		name := []rune(rapid.StringOfN(rapid.RuneFrom([]rune("abcdé-7")), 4, 20, -1).Draw(r, "name"))
 		at := rapid.IntRange(0, len(name)-2).Draw(r, "at")
@@ -49,7 +49,7 @@ func TestSimilarToFindsSingleTypo(t *testing.T) {
 		if string(input) == string(name) {
 			return
 		}
-		if got := SimilarTo(string(input), []string{"else", string(name)}); !slices.Contains(got, string(name)) {
+		if got := Closest(string(input), []string{"else", string(name)}); !slices.Contains(got, string(name)) {
 			r.Fatalf("%q for %q: got %q", string(input), string(name), got)
 		}
 		if forward, back := distance(name, input, 3), distance(input, name, 3); forward != 1 || back != 1 {

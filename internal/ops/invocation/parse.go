@@ -1,0 +1,38 @@
+// Package invocation interprets the input and the error of a job's Lambda invocation.
+package invocation
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// NoOutcome is reported for a run that failed without returning an outcome.
+const NoOutcome = "error"
+
+// TickOf returns the tick in a function's input, or the zero value if the input has none.
+// events.Decode rejects an input with custom fields, so TickOf falls back to the wrapper's
+// classifier.
+func TickOf(input []byte) events.Tick {
+	if tick, err := events.Decode(input, time.Now()); err == nil {
+		return tick
+	}
+	return trigger.Config{}.Classify(input).Tick
+}
+
+// OutcomeOf splits a failed run's error message into outcome and cause. For any other message
+// it returns [NoOutcome] and the whole message.
+func OutcomeOf(message string) (outcome, cause string) {
+	if rest, is := strings.CutPrefix(message, "singleton: job "); is {
+		job, _ := strconv.QuotedPrefix(rest) // A malformed name fails the check below.
+		_, rest, _ = strings.Cut(rest[len(job):], ": ")
+		if outcome, cause, is = strings.Cut(rest, ": "); is && (singleton.Outcome(outcome).Err() || strings.HasPrefix(cause, trigger.NotRun)) {
+			return outcome, cause
+		}
+	}
+	return NoOutcome, message
+}
