@@ -24,10 +24,8 @@ import (
 )
 
 const (
-	wrapperVariable = "AWS_LAMBDA_EXEC_WRAPPER"
-	wrapperPath     = "/opt/solotick"
-	webAdapter      = "/opt/bootstrap" // the wrapper of Lambda Web Adapter
-	maxLayers       = 5
+	webAdapter = "/opt/bootstrap" // the wrapper of Lambda Web Adapter
+	maxLayers  = 5
 
 	wrapCall = "lambda.Start(solotick.Wrap(handler))"
 	adoptGo  = "in Go, call " + wrapCall + " and set " + describe.Spec + " to {} instead of adding the layer"
@@ -226,18 +224,18 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 		}
 		return
 	}
-	script, table := env.Variables[wrapperVariable], env.Variables["SOLOTICK_LOCK_TABLE"]
-	wrapped := script == wrapperPath
+	script, table := env.Variables[describe.WrapperVariable], env.Variables["SOLOTICK_LOCK_TABLE"]
+	wrapped := script == describe.WrapperPath
 	f.Managed = f.Config.Named() || table != "" && (!isShared(table) || !wrapped && !hasLayer)
 	f.Adopted, f.Incomplete = wrapped && !f.Managed, hasLayer && !wrapped && !f.Managed
 	switch {
 	case script == webAdapter: // Check rejects it, so do not advise moving it
 	case f.Incomplete && script != "":
-		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", wrapperVariable, script, wrapperPath))
+		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", describe.WrapperVariable, script, describe.WrapperPath))
 	case script != "" && !wrapped:
-		f.reject("wrapper", "it has another wrapper: move the value of "+wrapperVariable+" to SOLOTICK_WRAPPER")
+		f.reject("wrapper", "it has another wrapper: move the value of "+describe.WrapperVariable+" to SOLOTICK_WRAPPER")
 	case hasLayer && !wrapped:
-		f.reject("wrapper", "it has the layer but runs without the lock: set "+wrapperVariable+" to "+wrapperPath)
+		f.reject("wrapper", "it has the layer but runs without the lock: set "+describe.WrapperVariable+" to "+describe.WrapperPath)
 	}
 	switch {
 	case hasLayer || f.Runtime == "":
@@ -291,11 +289,11 @@ func (f *Function) checkRuntime() {
 	case f.Go:
 		f.warn("runtime", "its code must call "+wrapCall+", because "+describe.Spec+" has no name")
 	case f.Runtime == "":
-		manual("runtime", "a container image cannot use layers: "+adoptGo+"; in another language, the image must contain and start "+wrapperPath)
+		manual("runtime", "a container image cannot use layers: "+adoptGo+"; in another language, the image must contain and start "+describe.WrapperPath)
 	case mayBeGo(f.Runtime):
-		manual("runtime", fmt.Sprintf("runtime %s ignores %s: %s; in another language, its bootstrap must start %s", f.Runtime, wrapperVariable, adoptGo, wrapperPath))
+		manual("runtime", fmt.Sprintf("runtime %s ignores %s: %s; in another language, its bootstrap must start %s", f.Runtime, describe.WrapperVariable, adoptGo, describe.WrapperPath))
 	default:
-		f.warn("runtime", fmt.Sprintf("runtime %s may ignore %s and run without the lock", f.Runtime, wrapperVariable))
+		f.warn("runtime", fmt.Sprintf("runtime %s may ignore %s and run without the lock", f.Runtime, describe.WrapperVariable))
 	}
 	f.problems[len(f.problems)-1].untilLocked = true
 }
@@ -308,7 +306,7 @@ func usesLibrary(getenv func(string) string) bool {
 		return trigger.MarksGo(getenv)
 	}
 	explicit := getenv(describe.Spec) != "" && isShared(getenv(trigger.TableVariable))
-	return getenv(wrapperVariable) != wrapperPath && (explicit || trigger.MarksGo(getenv))
+	return getenv(describe.WrapperVariable) != describe.WrapperPath && (explicit || trigger.MarksGo(getenv))
 }
 
 func isShared(table string) bool {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/solotick/solotick/internal/describe"
 )
 
 // This file matches events against SOLOTICK_INPUTS and suggests values for it. An entry is
@@ -113,7 +115,7 @@ func formatInputs(inputs []any) string {
 // limit after the function is adopted, except for the value of [InputsVariable]. Lambda
 // measures the variables as a JSON object.
 func EnvironmentSize(variables map[string]string) int {
-	adopted := map[string]string{"AWS_LAMBDA_EXEC_WRAPPER": "/opt/solotick"}
+	adopted := map[string]string{describe.WrapperVariable: describe.WrapperPath}
 	maps.Copy(adopted, variables)
 	adopted[InputsVariable] = ""
 	return len(encode(adopted))

@@ -10,8 +10,6 @@ import (
 )
 
 const (
-	// layerPath is the wrapper's path in Lambda.
-	layerPath = "/opt/solotick"
 	// webAdapter is the wrapper of Lambda Web Adapter, which ignores its arguments.
 	webAdapter = "/opt/bootstrap"
 	// runtimeVariable holds the runtime's executable while the other wrapper runs.

@@ -30,7 +30,7 @@ type settings struct {
 func Check(configured map[string]string) (errs []error, warnings []string) {
 	variables := adopt.OnAWS(configured)
 	s, errs := parseSettings(variables, true)
-	if err := cmp.Or(checkOther(variables[Other]), checkOther(variables["AWS_LAMBDA_EXEC_WRAPPER"])); err != nil {
+	if err := cmp.Or(checkOther(variables[Other]), checkOther(variables[describe.WrapperVariable])); err != nil {
 		errs = append(errs, err)
 	}
 	if err := adopt.CheckSAM(variables); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/wiring"
+	"github.com/solotick/solotick/internal/describe"
 )
 
 const (
@@ -49,7 +50,7 @@ func run(command []string) (code int, err error) {
 	if len(command) == 0 {
 		return 2, errors.New("the runtime's command line is missing: set AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick in the function's environment, or prepend this binary to the image's entry point")
 	}
-	if other := os.Getenv(Other); other != "" && other != layerPath {
+	if other := os.Getenv(Other); other != "" && other != describe.WrapperPath {
 		return 127, execOther(other, command)
 	}
 	if variables := adopt.Environment(); adopt.UnderWrapper(variables) || adopt.SAMLocal(variables) {

@@ -2,12 +2,14 @@ package lambda
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"syscall"
-	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // unreadRequest is the FIONREAD ioctl.
@@ -43,16 +45,10 @@ func (p *process) debugged() (attached, paused bool) {
 // awaitZombie waits for a child to exit without reaping it. It returns early if the system
 // call fails.
 func awaitZombie(pid int) {
-	const (
-		byPID  = 1 // P_PID
-		exited = 4 // WEXITED
-		noReap = 0x1000000
-	)
-	var info [128]byte // siginfo_t
+	var info unix.Siginfo
 	for {
-		_, _, errno := syscall.Syscall6(syscall.SYS_WAITID, byPID, uintptr(pid),
-			uintptr(unsafe.Pointer(&info)), exited|noReap, 0, 0)
-		if errno != syscall.EINTR {
+		err := unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil)
+		if !errors.Is(err, unix.EINTR) {
 			return
 		}
 	}

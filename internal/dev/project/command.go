@@ -68,28 +68,19 @@ const (
 //go:embed node/client.mjs
 var builtinNodeClient []byte
 
-// languages identifies a language by the prefix of an executable or Lambda runtime name.
-var languages = []struct {
-	prefix, name string
-	client       []string // takes the handler as its next argument; nil if there is no standard command
-}{
-	{"python", "Python", []string{"python3", "-m", pythonClient}},
-	{"node", "Node.js", []string{nodeClient}},
-	{nodeClient, "Node.js", nil},
-	{"java", "Java", nil},
-	{"ruby", "Ruby", nil},
-	{"dotnet", ".NET", nil},
-}
-
 // languageOf returns the language and runtime client for an executable or a Lambda runtime
-// such as python3.12. An unknown name is returned as the language.
+// such as python3.12. An unknown name is returned as the language. The client takes the handler as
+// its next argument, and is nil if there is no standard command.
 func languageOf(name string) (language string, client []string) {
-	for _, l := range languages {
-		if strings.HasPrefix(name, l.prefix) {
-			return l.name, l.client
-		}
+	switch {
+	case strings.HasPrefix(name, "python"):
+		return describe.Language(name), []string{"python3", "-m", pythonClient}
+	case strings.HasPrefix(name, "node"):
+		return describe.Language("nodejs"), []string{nodeClient}
+	case strings.HasPrefix(name, nodeClient):
+		return describe.Language("nodejs"), nil
 	}
-	return name, nil
+	return cmp.Or(describe.Language(name), name), nil
 }
 
 // command is a non-Go job. Its command line starts a runtime client and ends with the handler.

@@ -100,7 +100,7 @@ func (c *Canary) addFunctions(r resources, withARM bool) {
 			properties["Architectures"] = []string{arm}
 		}
 		if s.architecture != arm || withARM {
-			add(s.part(), "AWS_LAMBDA_EXEC_WRAPPER", "/opt/solotick", properties)
+			add(s.part(), describe.WrapperVariable, describe.WrapperPath, properties)
 		}
 	}
 	for _, s := range goSamples() {

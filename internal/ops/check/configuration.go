@@ -56,7 +56,7 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
 		if strings.HasPrefix(string(f.Runtime), "provided") {
 			return d.or(notTried("runtime %s ignores AWS_LAMBDA_EXEC_WRAPPER: the function runs without the lock unless its bootstrap starts /opt/solotick", f.Runtime))
 		}
-		d.compare("AWS_LAMBDA_EXEC_WRAPPER", "/opt/solotick", env.Variables["AWS_LAMBDA_EXEC_WRAPPER"])
+		d.compare(describe.WrapperVariable, describe.WrapperPath, env.Variables[describe.WrapperVariable])
 		if f.DurableConfig != nil {
 			d.add("a function without DurableConfig", "a durable function")
 		}

@@ -60,9 +60,7 @@ type Adoption struct {
 }
 
 const (
-	wrapperVariable = "AWS_LAMBDA_EXEC_WRAPPER"
-	wrapper         = "/opt/solotick"
-	serverless      = "AWS::Serverless::"
+	serverless = "AWS::Serverless::"
 	// unsetTimeout is Lambda's default function timeout.
 	unsetTimeout = 3 * time.Second
 )
@@ -107,7 +105,7 @@ func asset(r resource, location any) string {
 // job reads a function's timeout and memory size. If the function's SOLOTICK_SPEC variable
 // contains a job name, the result also has the job's settings and code location.
 func (t template) job(id string, f function) (j Job, err error) {
-	if variables := f.Environment.Variables; variables[wrapperVariable] == wrapper && variables[describe.Spec] != nil {
+	if variables := f.Environment.Variables; variables[describe.WrapperVariable] == describe.WrapperPath && variables[describe.Spec] != nil {
 		text, err := t.withJobNames().property(describe.Spec, variables[describe.Spec])
 		if err != nil {
 			return j, err
@@ -209,7 +207,7 @@ func (t template) adopt(j *Job, id string, f function, c *callers) {
 	t.wrap(j, id, f)
 	variables := f.Environment.Variables
 	a := &Adoption{
-		ID: id, Triggers: c.triggers, Installed: variables[wrapperVariable] == wrapper, Variables: map[string]string{},
+		ID: id, Triggers: c.triggers, Installed: variables[describe.WrapperVariable] == describe.WrapperPath, Variables: map[string]string{},
 		Source: f.source() != "" && !strings.HasPrefix(j.Wrapped.Runtime, "provided"),
 	}
 	a.OwnTable, a.Untagged = variables[trigger.TableVariable] != nil, t.untagged(t.Resources[id])
@@ -242,8 +240,8 @@ func (f function) deployWarnings() (warnings []string) {
 	if f.CapacityProviderConfig != nil {
 		warnings = append(warnings, fmt.Sprintf(unsupported, "CapacityProviderConfig with concurrent events"))
 	}
-	if other := f.Environment.Variables[wrapperVariable]; other != nil && other != wrapper {
-		warnings = append(warnings, fmt.Sprintf("%s %s does not run locally: move it to SOLOTICK_WRAPPER before you deploy", wrapperVariable, encode(other)))
+	if other := f.Environment.Variables[describe.WrapperVariable]; other != nil && other != describe.WrapperPath {
+		warnings = append(warnings, fmt.Sprintf("%s %s does not run locally: move it to SOLOTICK_WRAPPER before you deploy", describe.WrapperVariable, encode(other)))
 	}
 	return warnings
 }

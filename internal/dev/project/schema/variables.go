@@ -34,7 +34,7 @@ func (t template) classifyVariables(j *Job, f function, tableName func(any) stri
 			j.Tables[variable] = table
 		case err == nil && value != nil && (variable == describe.Final || variable == trigger.PartitionedVariable):
 			put(&j.Settings, variable, text)
-		case value == nil, strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == wrapperVariable:
+		case value == nil, strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == describe.WrapperVariable:
 		case err != nil:
 			j.Others[variable] = t.source(value)
 			if _, ok := t.Parameters[resourceID(value)]; ok && j.Others[variable] == "" {

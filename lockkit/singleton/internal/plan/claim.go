@@ -6,6 +6,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -144,9 +145,8 @@ func (c Claim) newestTick(item lockkit.Item, clock Clock) (time.Time, error) {
 	return delivered, err
 }
 
-// isSameFiring reports whether two ticks of a rule count as one. A rule fires at most once a
-// minute, and AWS does not say whether a repeated firing keeps its time.
-func isSameFiring(a, b time.Time) bool { return a.Sub(b).Abs() < 30*time.Second }
+// isSameFiring reports whether two ticks of a rule count as one.
+func isSameFiring(a, b time.Time) bool { return a.Sub(b).Abs() < clock.SameFiring }
 
 // fromRule reports whether the run is for a rule that has the lock to itself.
 func (c Claim) fromRule() bool { return c.InOrder && c.Delivery.Source == events.KindRule }
