@@ -43,7 +43,8 @@ func synth() (err error) {
 		if err != nil {
 			return err
 		}
-		props.Outdir, props.Context = jsii.String("cdk.out"), &context
+		props.Outdir = jsii.String("cdk.out")
+		props.Context = &context
 	}
 	a := awscdk.NewApp(props)
 	value := func(key string) string {

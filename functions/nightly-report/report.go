@@ -47,7 +47,8 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 	}
 	first := true
 	return solotick.Pages(ctx, run, func(ctx context.Context, stored sums) ([]types.TransactWriteItem, sums, error) {
-		token, total := slog.Int64("token", run.Token()), slog.Int64("orders", stored.Orders)
+		token := slog.Int64("token", run.Token())
+		total := slog.Int64("orders", stored.Orders)
 		if first {
 			r.logger.LogAttrs(ctx, slog.LevelDebug, "report started", token, total)
 		} else {
@@ -80,7 +81,8 @@ func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (nex
 			return s, false, err
 		}
 		run.Count(countPages, 1)
-		if s = s.plus(page); page.last || page.orders > 0 {
+		s = s.plus(page)
+		if page.last || page.orders > 0 {
 			return s, page.last, nil
 		}
 	}

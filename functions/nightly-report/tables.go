@@ -42,7 +42,8 @@ func (b byDay) after(ctx context.Context, p position, until time.Time) (page, er
 	}
 	if p.ID != "" {
 		in.ExclusiveStartKey = orders.Key(p.ID)
-		in.ExclusiveStartKey[orders.AttrPlacedOn], in.ExclusiveStartKey[orders.AttrPlacedAt] = orders.Text(orders.Day(day)), orders.Number(p.At)
+		in.ExclusiveStartKey[orders.AttrPlacedOn] = orders.Text(orders.Day(day))
+		in.ExclusiveStartKey[orders.AttrPlacedAt] = orders.Number(p.At)
 	}
 	out, err := b.client.Query(ctx, in)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 var spec = job.Spec{Name: "order-snapshot", Schedule: "cron(0 4 * * ? *)", FinishWithin: 6 * time.Hour, Partitions: 4}
 
 func main() {
-	orders, snapshots := solotick.Table("SOLOTICK_ORDERS_TABLE", "with the orders"), solotick.Table("SOLOTICK_SNAPSHOTS_TABLE", "for the copies")
+	orders := solotick.Table("SOLOTICK_ORDERS_TABLE", "with the orders")
+	snapshots := solotick.Table("SOLOTICK_SNAPSHOTS_TABLE", "for the copies")
 	solotick.Start(spec, snapshot(solotick.DynamoDB(), orders, snapshots))
 }
 

@@ -20,7 +20,8 @@ func Table(name string) dynamodb.CreateTableInput {
 	var all []dynamodb.CreateTableInput
 	_ = json.Unmarshal(tables, &all) // a test validates the embedded file
 	in := all[0]
-	in.TableName, in.BillingMode = aws.String(name), types.BillingModePayPerRequest
+	in.TableName = aws.String(name)
+	in.BillingMode = types.BillingModePayPerRequest
 	return in
 }
 
@@ -32,7 +33,8 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table string) err
 		return fmt.Errorf("create table %q: %w", table, err)
 	}
 	wait := dynamodb.NewTableExistsWaiter(client, func(o *dynamodb.TableExistsWaiterOptions) {
-		o.MinDelay, o.MaxDelay = 100*time.Millisecond, time.Second
+		o.MinDelay = 100 * time.Millisecond
+		o.MaxDelay = time.Second
 	})
 	if err := wait.Wait(ctx, &dynamodb.DescribeTableInput{TableName: aws.String(table)}, time.Minute); err != nil {
 		return fmt.Errorf("table %q was created but did not become active: %w", table, err)

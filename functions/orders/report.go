@@ -39,8 +39,11 @@ func ReportKey(tick time.Time) map[string]types.AttributeValue {
 // Item encodes the report as a DynamoDB item.
 func (r Report) Item() map[string]types.AttributeValue {
 	item := ReportKey(r.Tick)
-	item[AttrAfter], item[AttrUpTo] = Number(r.After.UnixMilli()), Number(r.UpTo.UnixMilli())
-	item[AttrOrders], item[AttrTotal], item[AttrReportedBy] = Number(r.Orders), Number(r.Total), Number(r.Token)
+	item[AttrAfter] = Number(r.After.UnixMilli())
+	item[AttrUpTo] = Number(r.UpTo.UnixMilli())
+	item[AttrOrders] = Number(r.Orders)
+	item[AttrTotal] = Number(r.Total)
+	item[AttrReportedBy] = Number(r.Token)
 	return item
 }
 
@@ -56,10 +59,12 @@ func ReadReport(item map[string]types.AttributeValue) (Report, error) {
 	for attribute, into := range map[string]*int64{
 		AttrAfter: &after, AttrUpTo: &upTo, AttrOrders: &r.Orders, AttrTotal: &r.Total, AttrReportedBy: &r.Token,
 	} {
-		if *into, err = number(item[attribute]); err != nil {
+		*into, err = number(item[attribute])
+		if err != nil {
 			return r, fmt.Errorf("report %q: attribute %s: %w", name, attribute, err)
 		}
 	}
-	r.After, r.UpTo = time.UnixMilli(after).UTC(), time.UnixMilli(upTo).UTC()
+	r.After = time.UnixMilli(after).UTC()
+	r.UpTo = time.UnixMilli(upTo).UTC()
 	return r, nil
 }

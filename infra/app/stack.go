@@ -76,7 +76,8 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 	default:
 		return nil, fmt.Errorf(`invalid architecture %q: must be "arm64" or "x86_64", as in -c architecture=x86_64`, props.Architecture)
 	}
-	s.hosting.Removable, s.hosting.Tracing = !s.production, props.Tracing
+	s.hosting.Removable = !s.production
+	s.hosting.Tracing = props.Tracing
 	if (props.CacheSource == "") != (props.CacheTarget == "") {
 		return nil, fmt.Errorf("cacheSource is %q and cacheTarget is %q: set both, or omit both to disable cache-refresh", props.CacheSource, props.CacheTarget)
 	}
@@ -92,7 +93,8 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 		TerminationProtection: jsii.Bool(s.production),
 	})
 	var err error
-	if s.locks, err = cdk.NewLockTable(s.scope, "Locks", &cdk.LockTableProps{Removable: !s.production}); err != nil {
+	s.locks, err = cdk.NewLockTable(s.scope, "Locks", &cdk.LockTableProps{Removable: !s.production})
+	if err != nil {
 		return nil, err
 	}
 	s.bus = awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{Description: jsii.String("solotick job events")})

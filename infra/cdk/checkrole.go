@@ -55,7 +55,8 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 			resources.Role = *j.Function.Role().RoleArn()
 		}
 		if r, ok := j.Construct.Node().TryFindChild(jsii.String("ScheduleRole")).(awsiam.Role); ok {
-			resources.Schedule, resources.Deliverer = arn("scheduler", "schedule/default/"+j.scheduleName()), *r.RoleArn()
+			resources.Schedule = arn("scheduler", "schedule/default/"+j.scheduleName())
+			resources.Deliverer = *r.RoleArn()
 		}
 		if j.Logs != nil {
 			resources.Logs = arn("logs", "log-group:"+*j.Logs.LogGroupName())
@@ -64,8 +65,10 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 			if c.observer == nil {
 				return nil, fmt.Errorf("cdk: NewCheckRole: job %q sets FinishWithin and requires an observer: call NewObserver first", j.Spec.Name)
 			}
-			resources.Observer, resources.ObserverRole = arn("lambda", "function:"+*c.observer.Lambda.FunctionName()), *c.observer.Lambda.Role().RoleArn()
-			resources.ObserverRule, resources.ObserverSchedule = *c.observer.rule.AttrArn(), arn("scheduler", "schedule/default/"+*c.observer.schedule)
+			resources.Observer = arn("lambda", "function:"+*c.observer.Lambda.FunctionName())
+			resources.ObserverRole = *c.observer.Lambda.Role().RoleArn()
+			resources.ObserverRule = *c.observer.rule.AttrArn()
+			resources.ObserverSchedule = arn("scheduler", "schedule/default/"+*c.observer.schedule)
 			resources.Partitioned = j.Spec.Partitions > 0
 		}
 		parts.Jobs = append(parts.Jobs, resources)

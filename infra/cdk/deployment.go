@@ -54,30 +54,35 @@ func newDeployment(stack awscdk.Stack, p *DeploymentProps, observerCode string) 
 	}
 	defer recoverError("NewDeployment", *stack.Node().Id(), &err, func() { d = nil })
 	d = &Deployment{Topic: p.Topic, Jobs: map[string]*SingletonJob{}}
-	if d.Locks, err = NewLockTable(stack, "Locks", &LockTableProps{Removable: p.Removable, EncryptionKey: p.EncryptionKey, Tags: p.Tags}); err != nil {
+	d.Locks, err = NewLockTable(stack, "Locks", &LockTableProps{Removable: p.Removable, EncryptionKey: p.EncryptionKey, Tags: p.Tags})
+	if err != nil {
 		return nil, err
 	}
 	d.Bus = awsevents.NewEventBus(stack, jsii.String("Bus"), nil)
 	tag(d.Bus, p.Tags)
 	jobs := make([]*SingletonJob, len(p.Jobs))
 	for i, j := range p.Jobs {
-		j.Locks, j.Bus = d.Locks, d.Bus
+		j.Locks = d.Locks
+		j.Bus = d.Bus
 		if reflect.ValueOf(j.Hosting).IsZero() {
 			j.Hosting = p.Hosting
 		}
-		if jobs[i], err = NewSingletonJob(stack, j.Spec.Name, &j); err != nil {
+		jobs[i], err = NewSingletonJob(stack, j.Spec.Name, &j)
+		if err != nil {
 			return nil, err
 		}
 		d.Jobs[j.Spec.Name] = jobs[i]
 	}
-	if d.Observer, err = NewObserver(stack, "Observer", &ObserverProps{Code: observerCode, Jobs: jobs, Locks: d.Locks, Bus: d.Bus, Hosting: p.Hosting}); err != nil {
+	d.Observer, err = NewObserver(stack, "Observer", &ObserverProps{Code: observerCode, Jobs: jobs, Locks: d.Locks, Bus: d.Bus, Hosting: p.Hosting})
+	if err != nil {
 		return nil, err
 	}
 	if d.Topic == nil {
 		d.Topic = awssns.NewTopic(stack, jsii.String("Alarms"), nil)
 		tag(d.Topic, p.Tags)
 	}
-	if d.Monitoring, err = NewMonitoring(stack, "Monitoring", &MonitoringProps{Jobs: jobs, Observer: d.Observer, Topic: d.Topic, Shared: !p.JobAlarms}); err != nil {
+	d.Monitoring, err = NewMonitoring(stack, "Monitoring", &MonitoringProps{Jobs: jobs, Observer: d.Observer, Topic: d.Topic, Shared: !p.JobAlarms})
+	if err != nil {
 		return nil, err
 	}
 	tag(d.Monitoring.Construct, p.Tags)

@@ -152,12 +152,14 @@ func continueJobs(observer *Observer, locks *LockTable, jobs []*SingletonJob) {
 	var functions, keys, partitionKeys []string
 	for _, j := range jobs {
 		j.continuations.observer = observer
-		functions, keys = append(functions, *j.Function.FunctionArn()), append(keys, "LOCK#"+j.Spec.Name)
+		functions = append(functions, *j.Function.FunctionArn())
+		keys = append(keys, "LOCK#"+j.Spec.Name)
 		if j.Spec.Partitions > 0 {
 			partitionKeys = append(partitionKeys, permission.PartitionKeys(j.Spec.Name))
 		}
 	}
-	f, stack := observer.Lambda, awscdk.Stack_Of(observer.Construct)
+	f := observer.Lambda
+	stack := awscdk.Stack_Of(observer.Construct)
 	allowRecursion(f)
 	locks.grant(f, "ForAllValues:StringEquals", keys, "dynamodb:UpdateItem")
 	if len(partitionKeys) > 0 {

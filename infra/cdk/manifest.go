@@ -93,7 +93,9 @@ func (j *SingletonJob) manifest() manifest.Job {
 		}
 	}
 	if c := j.continuations; c != nil {
-		m.Observer, m.ObserverRule, m.ObserverSchedule = *c.observer.Lambda.FunctionName(), *c.observer.rule.AttrArn(), *c.observer.schedule
+		m.Observer = *c.observer.Lambda.FunctionName()
+		m.ObserverRule = *c.observer.rule.AttrArn()
+		m.ObserverSchedule = *c.observer.schedule
 	}
 	if j.Logs != nil {
 		m.Logs = *j.Logs.LogGroupName()

@@ -72,7 +72,7 @@ func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps
 	if err := checkScope("NewMonitoring", scope, id); err != nil {
 		return nil, err
 	}
-	if props == nil || len(props.Jobs) == 0 && !props.Shared {
+	if props == nil || (len(props.Jobs) == 0 && !props.Shared) {
 		return nil, errors.New("cdk: NewMonitoring: Jobs must not be empty: pass the results of NewSingletonJob")
 	}
 	for i, j := range props.Jobs {
@@ -226,7 +226,8 @@ func (j *SingletonJob) overdueAlarm(o *Observer) (Alarm, bool) {
 		const period = 5 * time.Minute
 		// The observer checks the jobs every ten minutes, so three periods include at least one
 		// check.
-		a.Metric, a.Periods = fillZeros(j.metric(MetricOverdue, "Maximum", seconds(period), nil), period), 3
+		a.Metric = fillZeros(j.metric(MetricOverdue, "Maximum", seconds(period), nil), period)
+		a.Periods = 3
 		return a, true
 	}
 	due, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
@@ -236,8 +237,10 @@ func (j *SingletonJob) overdueAlarm(o *Observer) (Alarm, bool) {
 	}
 	maxGap := every + time.Duration(j.overdue.Takes)*time.Second
 	period, n := evaluationPeriods(maxGap)
-	a.Metric, a.Periods = fillZeros(j.metric(MetricAlive, "Sum", seconds(period), nil), period), n
-	a.onMissing, a.warmUp = true, min(roundUp(maxGap, time.Minute), maxWarmUp)
+	a.Metric = fillZeros(j.metric(MetricAlive, "Sum", seconds(period), nil), period)
+	a.Periods = n
+	a.onMissing = true
+	a.warmUp = min(roundUp(maxGap, time.Minute), maxWarmUp)
 	return a, true
 }
 

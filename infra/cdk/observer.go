@@ -64,7 +64,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	if err := checkScope("NewObserver", scope, id); err != nil {
 		return nil, err
 	}
-	if props == nil || props.Locks == nil || len(props.Jobs) == 0 && props.DiscoverLayer == "" || slices.Contains(props.Jobs, nil) {
+	if props == nil || props.Locks == nil || props.monitorsNothing() || slices.Contains(props.Jobs, nil) {
 		return nil, errors.New("cdk: NewObserver: Locks and Jobs are required and must not be nil: pass the results of NewLockTable and NewSingletonJob")
 	}
 	p := *props
@@ -75,26 +75,11 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	if err = errors.Join(err, p.checkAfter()); err != nil {
 		return nil, fmt.Errorf("cdk: NewObserver %q: %w", id, err)
 	}
-	timeout := 30 * time.Second
-	if len(continued) > 0 {
-		timeout = 5 * time.Minute // one check may restart every partition of every job
+	function, err := p.function(len(continued) > 0)
+	if err != nil {
+		return nil, fmt.Errorf("cdk: NewObserver %q: %w", id, err)
 	}
-	if p.Code == "" {
-		if p.Architecture == nil && len(p.Jobs) > 0 { // default to the first job's architecture
-			p.Architecture = p.Jobs[0].Function.Architecture()
-		}
-		if p.Code, err = buildProgram(observerProgram, cmp.Or(p.Architecture, awslambda.Architecture_ARM_64())); err != nil {
-			return nil, fmt.Errorf("cdk: NewObserver %q: %w", id, err)
-		}
-	}
-	function := FunctionProps{
-		Description: "records the history of solotick jobs and detects missed ticks",
-		Code:        p.Code, Timeout: timeout, Retries: 2, Environment: p.Locks.Environment(), Hosting: p.Hosting,
-	}
-	if p.DiscoverLayer != "" {
-		function.Timeout, function.MemoryMB = discoveryTimeout, discoveryMemoryMB
-	}
-	f, err := NewFunction(scope, id, &function)
+	f, err := NewFunction(scope, id, function)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +91,8 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	o = &Observer{Function: f, jobs: p.Jobs, locks: p.Locks, bus: p.Bus}
 	continueJobs(o, p.Locks, continued)
 	if p.Bus != nil {
-		if o.rule, err = f.Consume(historyRule, p.Bus); err != nil {
+		o.rule, err = f.Consume(historyRule, p.Bus)
+		if err != nil {
 			return nil, err
 		}
 		o.connectBeforeTicks()
@@ -119,6 +105,31 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		o.discover(p.DiscoverLayer)
 	}
 	return o, nil
+}
+
+func (p *ObserverProps) monitorsNothing() bool { return len(p.Jobs) == 0 && p.DiscoverLayer == "" }
+
+// function returns the settings of the observer's function. It builds the executable if Code is
+// empty. The continues argument is true if a job sets FinishWithin.
+func (p *ObserverProps) function(continues bool) (f *FunctionProps, err error) {
+	f = &FunctionProps{
+		Description: "records the history of solotick jobs and detects missed ticks",
+		Code:        p.Code, Timeout: 30 * time.Second, Retries: 2, Environment: p.Locks.Environment(), Hosting: p.Hosting,
+	}
+	if continues {
+		f.Timeout = 5 * time.Minute // one check may restart every partition of every job
+	}
+	if p.DiscoverLayer != "" {
+		f.Timeout = discoveryTimeout
+		f.MemoryMB = discoveryMemoryMB
+	}
+	if f.Code == "" {
+		if f.Architecture == nil && len(p.Jobs) > 0 { // default to the first job's architecture
+			f.Architecture = p.Jobs[0].Function.Architecture()
+		}
+		f.Code, err = buildProgram(observerProgram, cmp.Or(f.Architecture, awslambda.Architecture_ARM_64()))
+	}
+	return f, err
 }
 
 // connectBeforeTicks makes the jobs' schedules wait until their events can reach the observer. A
@@ -149,7 +160,8 @@ func (o *Observer) addSchedule(everyMinute bool) error {
 	}
 	s := Schedule{Description: "checks solotick jobs for missed ticks", Expression: fmt.Sprintf("rate(%d minutes)", int(overdue.Every.Minutes()))}
 	if everyMinute {
-		s.Expression, in.Time = "rate(1 minute)", "<aws.scheduler.scheduled-time>"
+		s.Expression = "rate(1 minute)"
+		in.Time = "<aws.scheduler.scheduled-time>"
 	}
 	var input strings.Builder
 	enc := json.NewEncoder(&input)

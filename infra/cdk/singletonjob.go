@@ -127,10 +127,12 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 			Retries: p.Spec.Retries, MaxAge: p.Spec.MaxAge, Hosting: p.Hosting,
 		}
 		f := props.create(j.Construct, j.Failed)
-		j.Function, j.Logs = f.Lambda, f.Logs
+		j.Function = f.Lambda
+		j.Logs = f.Logs
 	} else {
 		p.configureFunction(j.Failed)
-		j.Function, j.Logs = p.Function, p.FunctionLogs
+		j.Function = p.Function
+		j.Logs = p.FunctionLogs
 	}
 	j.configurePublishedVersion()
 	p.Locks.GrantLock(j.Function, p.Spec.Name)
@@ -147,7 +149,8 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	}
 	if p.Wrapper != nil {
 		j.wrapper = p.Wrapper
-		if due.Input, err = p.Wrapper.input(due.Input); err != nil {
+		due.Input, err = p.Wrapper.input(due.Input)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -194,24 +197,21 @@ const maxNameLength = 200
 
 // check returns every problem that prevents deployment.
 func (p *SingletonJobProps) check(scope constructs.Construct) error {
-	problems := []error{p.Spec.Validate(), p.checkContinuations()}
-	if p.Spec.Schedule == "" && p.Spec.After == "" || p.Spec.Schedule != "" && problems[0] == nil {
+	specErr := p.Spec.Validate()
+	problems := []error{specErr, p.checkContinuations()}
+	hasNoTrigger := p.Spec.Schedule == "" && p.Spec.After == ""
+	validWithSchedule := p.Spec.Schedule != "" && specErr == nil
+	if hasNoTrigger || validWithSchedule {
 		problems = append(problems, checkSchedule(p.Spec))
 	}
-	if problems[0] == nil {
+	if specErr == nil {
 		problems = append(problems, p.checkDeployedSpec())
 	}
 	reject := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
 	if n := p.Spec.Name; len(n) > maxNameLength || strings.ContainsFunc(n, func(r rune) bool { return r > '~' }) || strings.Contains(n, "${") {
 		reject("invalid Name %q: must be at most %d ASCII characters and must not contain \"${\"", n, maxNameLength)
 	}
-	if w := p.FlexibleWindow; w < 0 || w > 24*time.Hour || w%time.Minute != 0 {
-		reject("invalid FlexibleWindow %s: must be whole minutes between 0 and 24h", w)
-	} else if w > 0 && p.Spec.After != "" {
-		reject("invalid FlexibleWindow %s: must be 0 with After, because the job has no trigger", w)
-	} else if age := p.Spec.MaxAge; age > 0 && w >= age {
-		reject("invalid FlexibleWindow %s: must be shorter than MaxAge %s, or late ticks would expire", w, age)
-	}
+	problems = append(problems, p.checkWindow())
 	switch {
 	case (p.Code == "") == (p.Function == nil):
 		reject("exactly one of Code and Function must be set")
@@ -234,12 +234,27 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 	return nil
 }
 
+// checkWindow validates FlexibleWindow.
+func (p *SingletonJobProps) checkWindow() error {
+	w, age := p.FlexibleWindow, p.Spec.MaxAge
+	switch {
+	case w < 0 || w > 24*time.Hour || w%time.Minute != 0:
+		return fmt.Errorf("invalid FlexibleWindow %s: must be whole minutes between 0 and 24h", w)
+	case w > 0 && p.Spec.After != "":
+		return fmt.Errorf("invalid FlexibleWindow %s: must be 0 with After, because the job has no trigger", w)
+	case age > 0 && w >= age:
+		return fmt.Errorf("invalid FlexibleWindow %s: must be shorter than MaxAge %s, or late ticks would expire", w, age)
+	}
+	return nil
+}
+
 // checkDeployedSpec validates the spec that the function will read at cold start, including
 // derived values and an override in p.Environment.
 func (p *SingletonJobProps) checkDeployedSpec() error {
 	spec, env := p.Spec, map[string]string{}
 	if p.Wrapper != nil {
-		spec, env = job.Spec{Timeout: p.Spec.Timeout}, p.Wrapper.environment(p.Spec)
+		spec = job.Spec{Timeout: p.Spec.Timeout}
+		env = p.Wrapper.environment(p.Spec)
 	}
 	maps.Copy(env, p.Environment)
 	text := env[describe.Spec]

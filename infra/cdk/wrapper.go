@@ -203,7 +203,8 @@ func writeClients(dir string) error {
 	}
 	defer os.RemoveAll(scratch)
 	for name, content := range clients.Layer() {
-		from, to := filepath.Join(scratch, "file"), filepath.Join(dir, name)
+		from := filepath.Join(scratch, "file")
+		to := filepath.Join(dir, name)
 		err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(from, []byte(content), 0o644), os.Chmod(from, 0o644))
 		if err == nil {
 			err = os.Rename(from, to)

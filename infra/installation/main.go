@@ -32,7 +32,8 @@ func run(args []string) error {
 	}
 	defer os.RemoveAll(dir)
 	// The constructs need an executable. The real code comes from the bucket.
-	stub, out := filepath.Join(dir, "stub"), filepath.Join(dir, "out")
+	stub := filepath.Join(dir, "stub")
+	out := filepath.Join(dir, "out")
 	if err := os.Mkdir(stub, 0o700); err != nil {
 		return err
 	}

@@ -177,7 +177,7 @@ func linearizable(leases []*heldLease, entries []Entry, lease time.Duration) []s
 
 func operations(leases []*heldLease, entries []Entry, lease time.Duration) (all []porcupine.Operation) {
 	add := func(kind string, l *heldLease, before int64, from, to time.Duration) {
-		all = append(all, porcupine.Operation{Input: operation{kind, l.token, before}, Call: int64(from), Return: int64(max(from, to))})
+		all = append(all, porcupine.Operation{Input: operation{kind: kind, token: l.token, before: before}, Call: int64(from), Return: int64(max(from, to))})
 	}
 	applied := map[string]bool{}
 	for _, e := range entries {

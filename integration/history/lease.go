@@ -64,7 +64,8 @@ func (l *heldLease) add(r Record) {
 	switch r.Kind {
 	case Holds:
 		if !l.ok {
-			l.first, l.ok = r.From, true
+			l.first = r.From
+			l.ok = true
 		}
 		l.last = r.From
 	case Renewed:
@@ -79,7 +80,8 @@ func (l *heldLease) add(r Record) {
 		l.writes = append(l.writes, write{id: r.ID, from: r.From, outcome: Unknown})
 	case Wrote:
 		if i := slices.IndexFunc(l.writes, func(w write) bool { return w.id == r.ID }); i >= 0 {
-			l.writes[i].to, l.writes[i].outcome = r.To, r.Outcome
+			l.writes[i].to = r.To
+			l.writes[i].outcome = r.Outcome
 		}
 	case Acquired, Killed, Frozen, CutOff, BadNetwork:
 	}

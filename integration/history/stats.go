@@ -48,7 +48,8 @@ func (h History) Stats() Stats {
 	}
 	applied := map[string]int{}
 	for _, e := range h.Entries {
-		if applied[e.ID]++; applied[e.ID] == 2 {
+		applied[e.ID]++
+		if applied[e.ID] == 2 {
 			f.Duplicated++
 		}
 	}
@@ -57,23 +58,34 @@ func (h History) Stats() Stats {
 		for _, l := range h.leases(lock) {
 			f.Leases++
 			l.countWrites(&f, applied)
-			if l.lost != 0 && l.hasRenewed() && !h.hadFault(l.process, l.renewed, l.lost, Frozen) {
-				if left := l.renewed + h.Lease - l.lost; f.Warned == 0 || left < f.Warning {
-					f.Warning = left
-				}
-				f.Warned++
-			}
+			h.countWarning(&f, l)
 			if last != nil && (last.released == nil || last.released.Outcome != Done) {
-				f.Takeovers++
-				from := max(last.renewed, l.acquired.From)
-				if l.token == last.token+1 && last.hasRenewed() && !h.hadFault(l.process, from, l.acquired.To, Frozen, CutOff, BadNetwork) {
-					f.Takeover = max(f.Takeover, l.acquired.To-from)
-				}
+				h.countTakeover(&f, last, l)
 			}
 			last = l
 		}
 	}
 	return f
+}
+
+// countWarning adds the notice that a holder had of losing its lease to f, if the notice is known.
+func (h History) countWarning(f *Stats, l *heldLease) {
+	if l.lost != 0 && l.hasRenewed() && !h.hadFault(l.process, l.renewed, l.lost, Frozen) {
+		if left := l.renewed + h.Lease - l.lost; f.Warned == 0 || left < f.Warning {
+			f.Warning = left
+		}
+		f.Warned++
+	}
+}
+
+// countTakeover adds a takeover to f. The last lease was not released before the next was acquired.
+func (h History) countTakeover(f *Stats, last, next *heldLease) {
+	f.Takeovers++
+	from := max(last.renewed, next.acquired.From)
+	followsDirectly := next.token == last.token+1
+	if followsDirectly && last.hasRenewed() && !h.hadFault(next.process, from, next.acquired.To, Frozen, CutOff, BadNetwork) {
+		f.Takeover = max(f.Takeover, next.acquired.To-from)
+	}
 }
 
 // countWrites adds the lease's writes to f.

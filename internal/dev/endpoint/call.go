@@ -103,7 +103,8 @@ func readCall(r *http.Request, body []byte, locks []string) Call {
 	if json.Unmarshal(body, &in) != nil {
 		return c
 	}
-	c.OnLock, c.Request = slices.Contains(locks, in.TableName), in.ClientRequestToken
+	c.OnLock = slices.Contains(locks, in.TableName)
+	c.Request = in.ClientRequestToken
 	switch c.Operation {
 	case "UpdateItem", "PutItem", "DeleteItem":
 		c.addWrite(&in.action, locks)

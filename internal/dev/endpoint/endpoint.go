@@ -88,7 +88,8 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		body = e.Network.page(c, body)
 		if wait := e.Network.delay(c); wait > 0 {
 			time.Sleep(wait)
-			r, arrived = r.WithContext(context.WithoutCancel(r.Context())), time.Now() // deliver it even if the client disconnects
+			r = r.WithContext(context.WithoutCancel(r.Context())) // deliver it even if the client disconnects
+			arrived = time.Now()
 		}
 	}
 	if responded := e.waitForHold(c); responded != nil {
@@ -96,13 +97,15 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		arrived = time.Now()
 		defer responded()
 	}
-	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	r.ContentLength = int64(len(body))
 	recorder := NewRecorder(w)
 	if e.Now != nil {
 		recorder.date = e.Now(c.Caller)
 	}
 	e.next.ServeHTTP(recorder, r)
-	c.Sent, c.At = sent, arrived
+	c.Sent = sent
+	c.At = arrived
 	c.readError(recorder.Status, recorder.body.Bytes())
 	e.observe(c)
 }
@@ -123,7 +126,8 @@ func NewRecorder(w http.ResponseWriter) *Recorder {
 
 // WriteHeader records the status.
 func (a *Recorder) WriteHeader(status int) {
-	a.Status, a.wroteHeader = status, true
+	a.Status = status
+	a.wroteHeader = true
 	if !a.date.IsZero() {
 		a.Header().Set("Date", a.date.UTC().Format(http.TimeFormat))
 	}

@@ -27,7 +27,8 @@ func (n Network) delay(c Call) time.Duration {
 
 // page lowers a request's Limit to the page size.
 func (n Network) page(c Call, body []byte) []byte {
-	if n.Page == 0 || c.Operation != "Query" && c.Operation != "Scan" {
+	isUnpaged := c.Operation != "Query" && c.Operation != "Scan"
+	if n.Page == 0 || isUnpaged {
 		return body
 	}
 	var fields map[string]json.RawMessage

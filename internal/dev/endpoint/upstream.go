@@ -50,7 +50,7 @@ func Find(ctx context.Context, value, table string, onLost func(error)) (*Upstre
 		return nil, errors.New("invalid DYNAMODB_ENDPOINT: must not contain credentials or an @; " + urlHint)
 	}
 	target, err := url.Parse(value)
-	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
+	if err != nil || target.Host == "" || (target.Scheme != "http" && target.Scheme != "https") {
 		return nil, fmt.Errorf("invalid DYNAMODB_ENDPOINT %q: must be an HTTP or HTTPS URL; %s", value, urlHint)
 	}
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
@@ -58,7 +58,9 @@ func Find(ctx context.Context, value, table string, onLost func(error)) (*Upstre
 	out, err := NewClient(value).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: aws.String(table)}, func(o *dynamodb.Options) {
 		o.Retryer = aws.NopRetryer{}
 	})
-	if _, absent := errors.AsType[*types.ResourceNotFoundException](err); absent || err == nil && out.Table != nil {
+	_, absent := errors.AsType[*types.ResourceNotFoundException](err)
+	exists := err == nil && out.Table != nil
+	if absent || exists {
 		return &Upstream{url: target, onLost: onLost}, nil
 	}
 	return nil, fmt.Errorf("no valid response from DYNAMODB_ENDPOINT %s (%s): %s", value, ReasonOf(err), urlHint)

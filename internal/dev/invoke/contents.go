@@ -78,10 +78,12 @@ func text(value any) string {
 func difference(want, got contents, ignored []attribute) string {
 	var found []string
 	for _, table := range slices.Sorted(maps.Keys(merged(want, got))) {
-		extra, missing := got.items(table, ignored), want.items(table, ignored)
+		extra := got.items(table, ignored)
+		missing := want.items(table, ignored)
 		for item, n := range missing {
 			both := min(n, extra[item])
-			missing[item], extra[item] = n-both, extra[item]-both
+			missing[item] = n - both
+			extra[item] = extra[item] - both
 		}
 		for _, side := range []struct {
 			has   string

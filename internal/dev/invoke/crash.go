@@ -36,7 +36,8 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 	o.notesPrinted = true
 	var baseline [2]trial
 	for i := range baseline {
-		if baseline[i], err = o.crashAfter(ctx, 0, input); err != nil {
+		baseline[i], err = o.crashAfter(ctx, 0, input)
+		if err != nil {
 			return false, err
 		}
 		if last := baseline[i].last; !o.completed(last) {
@@ -48,7 +49,8 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 	if len(writes) == 0 {
 		return false, errNoWrites
 	}
-	want, differing := baseline[0].tables, varyingAttributes(baseline[0].tables, baseline[1].tables)
+	want := baseline[0].tables
+	differing := varyingAttributes(baseline[0].tables, baseline[1].tables)
 	for _, attr := range differing {
 		fmt.Fprintf(o.Response, "attribute %s is not compared, because its value differs between identical runs\n", attr)
 	}
@@ -60,9 +62,11 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 		}
 		verdict := "recovered"
 		if !o.completed(got.last) {
-			ok, verdict = false, "the next run did not complete: "+show.CleanJSON(bytes.TrimSpace(got.last.Payload))
+			ok = false
+			verdict = "the next run did not complete: " + show.CleanJSON(bytes.TrimSpace(got.last.Payload))
 		} else if diff := difference(want, got.tables, differing); diff != "" {
-			ok, verdict = false, "wrong data after recovery: "+show.Clean(diff)
+			ok = false
+			verdict = "wrong data after recovery: " + show.Clean(diff)
 		}
 		fmt.Fprintf(o.Response, "killed after write %d of %d, %s: %s\n", n, len(writes), writes[n-1], verdict)
 	}
@@ -101,7 +105,8 @@ func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w tria
 		mu.Lock()
 		opened = p
 		mu.Unlock()
-		if w.last, err = o.finishTick(ctx, p, input, kill > 0); err != nil {
+		w.last, err = o.finishTick(ctx, p, input, kill > 0)
+		if err != nil {
 			return false, err
 		}
 		w.tables, err = contentsOf(ctx, p.Client, o.Tables)

@@ -151,7 +151,9 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 		o.printNotes()
 	}
 	printer := &logPrinter{out: o.Log, pending: map[string][]string{}}
-	o.OnLambdaEvent, o.Listen, o.Alone = printer.observe, "127.0.0.1:0", true
+	o.OnLambdaEvent = printer.observe
+	o.Listen = "127.0.0.1:0"
+	o.Alone = true
 	o.RetryDelays = []time.Duration{0} // Lambda would wait minutes
 	p, runCtx, err := playground.Open(ctx, o.Options)
 	if err != nil {

@@ -31,7 +31,8 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		locks := func(f project.Function) bool { return f.Adopted().Config.Classify(event).Guarantee != trigger.Unlocked }
 		i := slices.IndexFunc(all, locks)
 		if i < 0 {
-			i, o.Notes = 0, append(slices.Clip(o.Notes), "This event runs without the lock, because it is not a scheduled event and is not listed in SOLOTICK_INPUTS.")
+			i = 0
+			o.Notes = append(slices.Clip(o.Notes), "This event runs without the lock, because it is not a scheduled event and is not listed in SOLOTICK_INPUTS.")
 		}
 		all = all[i : i+1]
 	}
@@ -52,7 +53,8 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		succeeded, o.Notes = succeeded && ok, nil
+		succeeded = succeeded && ok
+		o.Notes = nil
 	}
 	return succeeded, nil
 }

@@ -190,7 +190,8 @@ func (s *Service) attempt(event *asyncEvent) bool {
 
 // finishAttempt finishes, retries or discards an event after an attempt. s.mu must be held.
 func (s *Service) finishAttempt(event *asyncEvent, result Result) {
-	event.ErrorType, event.ErrorMessage = result.FunctionError, result.ErrorMessage
+	event.ErrorType = result.FunctionError
+	event.ErrorMessage = result.ErrorMessage
 	switch {
 	case result.FunctionError == "" || s.closed || event.fn.deleted:
 		s.donePending()
@@ -199,7 +200,8 @@ func (s *Service) finishAttempt(event *asyncEvent, result Result) {
 	default:
 		delay := s.scaled(event.fn.retryDelay(event.Attempts))
 		if event.skipDelay {
-			delay, event.skipDelay = 0, false
+			delay = 0
+			event.skipDelay = false
 		}
 		event.notBefore = time.Now().Add(delay)
 		s.queue = append(s.queue, event)
@@ -212,7 +214,8 @@ func (s *Service) finishAttempt(event *asyncEvent, result Result) {
 
 func (s *Service) discard(event *asyncEvent, reason string) {
 	letter := event.DeadLetter
-	letter.Reason, letter.Time = reason, time.Now()
+	letter.Reason = reason
+	letter.Time = time.Now()
 	event.fn.deadLetters = append(event.fn.deadLetters, letter)
 	if old := len(event.fn.deadLetters) - maxDeadLetters; old > 0 {
 		event.fn.deadLetters = slices.Delete(event.fn.deadLetters, 0, old)

@@ -27,7 +27,8 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	}
 	now := time.Now()
 	if attached != e.debugged || stopped {
-		e.debugged, e.runsSince = attached, now
+		e.debugged = attached
+		e.runsSince = now
 	}
 	switch runs := now.Sub(e.runsSince) >= minRun; {
 	case stopped && !e.frozen: // a manually frozen process must still time out
@@ -66,7 +67,8 @@ func (s *Service) endPause(e *environment) {
 	}
 	e.paused = false
 	if pauses := &e.fn.pauses; !e.fn.paused() {
-		pauses.Past, pauses.Since = pauses.Total(time.Now()), time.Time{}
+		pauses.Past = pauses.Total(time.Now())
+		pauses.Since = time.Time{}
 	}
 	s.writePauses(e, EventDebuggerResumed)
 }

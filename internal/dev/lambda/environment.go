@@ -102,7 +102,10 @@ func (e *environment) current() *invocation {
 // that is still running that attempt.
 func (e *environment) hasRoom(inv *invocation) bool {
 	limit := e.config.MaxConcurrency
-	if state := e.state(); state == StateEnding || state == StateFrozen || limit > 1 && e.handlers == limit && len(e.requests) == 0 {
+	state := e.state()
+	unavailable := state == StateEnding || state == StateFrozen
+	allHandlersBusy := limit > 1 && e.handlers == limit && len(e.requests) == 0
+	if unavailable || allHandlersBusy {
 		return false
 	}
 	return len(e.invocations) < limit && !slices.ContainsFunc(e.invocations, func(other *invocation) bool { return other.id == inv.id })
@@ -112,12 +115,15 @@ func (e *environment) hasRoom(inv *invocation) bool {
 
 // emit sends the observer an event about inv, or about the current invocation if inv is nil.
 func (s *Service) emit(e *environment, inv *invocation, event Event) {
-	event.Function, event.Environment, event.PID = e.fn.Name, e.id, e.pid()
+	event.Function = e.fn.Name
+	event.Environment = e.id
+	event.PID = e.pid()
 	if inv == nil {
 		inv = e.current()
 	}
 	if inv != nil {
-		event.RequestID, event.Attempt = inv.id, inv.attempt
+		event.RequestID = inv.id
+		event.Attempt = inv.attempt
 	}
 	s.events.put(event)
 }
@@ -197,7 +203,8 @@ func (s *Service) deliver(e *environment, inv *invocation) {
 	inv.started = time.Now()
 	left := e.config.Timeout - inv.initTime
 	inv.deadline = inv.started.Add(left)
-	if inv.ends = e.fn.now().Add(left); e.config.IgnoreTimeout {
+	inv.ends = e.fn.now().Add(left)
+	if e.config.IgnoreTimeout {
 		inv.ends = time.Time{}
 	}
 	e.lastRequest = inv.id
@@ -214,7 +221,9 @@ func (s *Service) finish(e *environment, inv *invocation, result Result) {
 		return
 	}
 	inv.finished = true
-	result.RequestID, result.Environment, result.Log = inv.id, e.id, inv.log
+	result.RequestID = inv.id
+	result.Environment = e.id
+	result.Log = inv.log
 	if !inv.started.IsZero() {
 		result.Duration = time.Since(inv.started)
 	}
@@ -264,9 +273,12 @@ func (s *Service) conclude(inv *invocation) {
 // never freezes them. It also skips a process with a debugger attached, because the debugger
 // would keep the process stopped after the thaw.
 func (s *Service) suspend(e *environment) {
-	if e.config.MaxConcurrency == 1 && e.state() != StateEnding && !e.suspended && !e.debugged && e.process.stop() == nil {
-		e.suspended = true
-		s.emit(e, nil, Event{Kind: EventFrozen, Reason: ReasonBetween})
+	maySuspend := e.config.MaxConcurrency == 1 && e.state() != StateEnding && !e.suspended && !e.debugged
+	if maySuspend {
+		if err := e.process.stop(); err == nil {
+			e.suspended = true
+			s.emit(e, nil, Event{Kind: EventFrozen, Reason: ReasonBetween})
+		}
 	}
 }
 
@@ -279,8 +291,11 @@ func (s *Service) resume(e *environment, reason string) {
 	} else {
 		e.suspended = false
 	}
-	if e.process != nil && !e.suspended && !e.frozen && e.process.resume() == nil {
-		s.emit(e, nil, Event{Kind: EventThawed, Reason: reason})
+	mayRun := e.process != nil && !e.suspended && !e.frozen
+	if mayRun {
+		if err := e.process.resume(); err == nil {
+			s.emit(e, nil, Event{Kind: EventThawed, Reason: reason})
+		}
 	}
 }
 

@@ -104,7 +104,8 @@ func (q *eventQueue) put(event Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.seq++
-	event.Seq, event.Time = q.seq, time.Now()
+	event.Seq = q.seq
+	event.Time = time.Now()
 	if q.observer != nil {
 		q.queue = append(q.queue, func() { q.observer(event) })
 		q.changed.Broadcast()

@@ -113,7 +113,9 @@ func (f Function) prepare() (Function, error) {
 	if err := supported(); err != nil {
 		return f, fmt.Errorf("lambda: function %q: %w", f.Name, err)
 	}
-	f.Env, f.Args, f.RetryDelays = maps.Clone(f.Env), slices.Clone(f.Args), slices.Clone(f.RetryDelays)
+	f.Env = maps.Clone(f.Env)
+	f.Args = slices.Clone(f.Args)
+	f.RetryDelays = slices.Clone(f.RetryDelays)
 	f.Timeout = cmp.Or(f.Timeout, DefaultTimeout)
 	f.Handler = cmp.Or(f.Handler, "bootstrap")
 	f.MemoryMB = cmp.Or(f.MemoryMB, DefaultMemoryMB)
@@ -131,7 +133,8 @@ func (f Function) prepare() (Function, error) {
 	if err := errors.Join(err, rootErr); err != nil { // the working directory does not exist
 		return f, fmt.Errorf("lambda: function %q: %w", f.Name, err)
 	}
-	f.Bootstrap, f.Root = bootstrap, root
+	f.Bootstrap = bootstrap
+	f.Root = root
 	return f, nil
 }
 
@@ -273,8 +276,10 @@ func checkBootstrap(path string) error {
 		return fmt.Errorf("bootstrap %q: not executable (mode %v); run `chmod +x %s`", path, info.Mode().Perm(), path)
 	}
 	architecture, err := bootstrap.Architecture(path)
+	isScript := err == nil && architecture == ""
+	mayBeNative := err != nil && runtime.GOOS != "linux" // only Linux executables are recognized
 	switch {
-	case err == nil && architecture == "" || err != nil && runtime.GOOS != "linux": // any problem is reported when the process starts
+	case isScript || mayBeNative: // any problem is reported when the process starts
 		return nil
 	case err != nil:
 		return fmt.Errorf("bootstrap: %w; %s", err, buildHint())

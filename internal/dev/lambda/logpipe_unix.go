@@ -52,7 +52,8 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 		p.mu.Lock() // makes the nonblocking read and the count atomic
 		defer p.mu.Unlock()
 		for {
-			if n, err = syscall.Read(int(fd), buffer); err != syscall.EINTR {
+			n, err = syscall.Read(int(fd), buffer)
+			if err != syscall.EINTR {
 				break
 			}
 		}

@@ -144,7 +144,8 @@ func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
 // readResult returns a response and its size. It rejects a truncated body.
 func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int64, ok bool) {
 	// Read at most one byte past the limit, because the body could be endless.
-	r.Body, r.ContentLength = io.NopCloser(io.LimitReader(r.Body, maxResponse+1)), min(r.ContentLength, maxResponse+1)
+	r.Body = io.NopCloser(io.LimitReader(r.Body, maxResponse+1))
+	r.ContentLength = min(r.ContentLength, maxResponse+1)
 	response, rejection := runtimeapi.ReadResult(r, maxResponse)
 	if rejection != nil {
 		runtimeapi.Reply(w, rejection)
@@ -194,7 +195,8 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 	e.requests = append(e.requests, request)
 	e.handlers = max(e.handlers, len(running)+len(e.requests))
 	first := !e.initialized
-	if e.initialized = true; first {
+	e.initialized = true
+	if first {
 		s.emit(e, nil, Event{Kind: EventInitDone})
 		if inv := e.current(); e.secondInit && inv != nil {
 			inv.initTime = e.initLimit - e.initEnds.Sub(e.fn.now())

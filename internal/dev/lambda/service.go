@@ -146,7 +146,9 @@ func (s *Service) Update(f Function) error {
 }
 
 func (fn *function) replace(f Function) {
-	fn.Function, fn.updated, fn.deleted = f, time.Now(), false
+	fn.Function = f
+	fn.updated = time.Now()
+	fn.deleted = false
 }
 
 // Delete removes a function and its queued events. Running invocations finish but are not
@@ -281,7 +283,8 @@ func (s *Service) addPending(n int) {
 }
 
 func (s *Service) donePending() {
-	if s.pending--; s.pending == 0 {
+	s.pending--
+	if s.pending == 0 {
 		close(s.idle)
 	}
 }

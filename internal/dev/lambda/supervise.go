@@ -171,8 +171,11 @@ func (s *Service) handleExit(e *environment, status string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.emit(e, nil, Event{Kind: EventExited, Reason: status})
-	if inv := e.current(); e.killed == ReasonInitTimeout && inv != nil && !inv.finished && !s.closed && !e.fn.deleted {
-		e.invocations, inv.retriesInit = nil, true
+	inv := e.current()
+	awaitsInit := e.killed == ReasonInitTimeout && inv != nil && !inv.finished
+	if awaitsInit && !s.closed && !e.fn.deleted {
+		e.invocations = nil
+		inv.retriesInit = true
 		s.startEnvironment(e.fn, inv)
 	}
 	message := "Runtime exited with error: " + status

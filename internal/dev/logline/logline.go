@@ -63,7 +63,8 @@ type field struct {
 }
 
 func fields(raw string) (all object, is bool) {
-	if raw = strings.TrimSpace(raw); !strings.HasPrefix(raw, "{") || !json.Valid([]byte(raw)) {
+	raw = strings.TrimSpace(raw)
+	if !strings.HasPrefix(raw, "{") || !json.Valid([]byte(raw)) {
 		return nil, false
 	}
 	d := json.NewDecoder(strings.NewReader(raw))

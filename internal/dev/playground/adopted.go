@@ -77,7 +77,8 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 		singleton.Result
 		Response json.RawMessage `json:"response,omitempty"`
 	}
-	response.Job, response.Outcome = j.Spec.Name, singleton.Completed // a run without the lock logs no result
+	response.Job = j.Spec.Name
+	response.Outcome = singleton.Completed // a run without the lock logs no result
 	if run.Result != nil {
 		response.Result = run.Result.Result
 	}

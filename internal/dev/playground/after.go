@@ -34,7 +34,8 @@ func (p *Playground) invalidAfter(js *jobs, j *deployedJob) string {
 				spec.Schedule = ""
 			}
 			if a := j.Adopted(); a != nil && !a.Config.Native() {
-				adopted, spelling[spec.Name] = append(adopted, spec.Name), a.Reference
+				adopted = append(adopted, spec.Name)
+				spelling[spec.Name] = a.Reference
 			}
 			specs = append(specs, spec)
 		}

@@ -13,7 +13,8 @@ import (
 
 // followChanges applies changes to the project's files until ctx is canceled.
 func (p *Playground) followChanges(ctx context.Context) {
-	problems, setup := buildErrors(p.options.Problems, p.options.Setup), p.options.Setup
+	problems := buildErrors(p.options.Problems, p.options.Setup)
+	setup := p.options.Setup
 	for {
 		change, err := p.options.Rebuild(ctx)
 		if err != nil {
@@ -77,40 +78,52 @@ func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 		}
 	}
 	for _, j := range now.current {
-		name := j.Spec.Name
-		former := before.byName[name]
-		isNew, rebuilt := former == nil || former.removed, slices.Contains(change.Renewed, name)
-		if !isNew && !rebuilt && reflect.DeepEqual(former.Function, j.Function) {
-			if j.Spec.After != "" && p.inactive(before, former)+p.inactive(now, j) != "" { // an upstream job may have changed
-				p.startSchedule(ctx, j.Spec, false)
-			}
-			continue
-		}
-		apply, what := p.Lambda.Update, "rebuilt: the next run uses the new binary"
-		switch {
-		case isNew:
-			apply, what = p.Lambda.Create, "is new"
-		case rebuilt && j.Runtime != nil:
-			what = "changed: the next run uses the new version"
-		case !rebuilt:
-			what = "changed: the next run uses the new environment variables"
-		}
-		if err := p.deploy(j, apply); err != nil {
-			p.Board.SetUnscheduled(name, err.Error())
-			p.showChange(name, "update failed: "+err.Error())
-			continue
-		}
-		if isNew {
-			p.showLogFile(j)
-		} else if settings := changedSettings(former.Spec, j.Spec); settings != "" {
-			what += ", with " + settings
-		}
-		p.showChange(name, what)
-		if isNew || former.Spec.Schedule != j.Spec.Schedule || former.Spec.TimeZone != j.Spec.TimeZone ||
-			former.Spec.After != j.Spec.After || p.inactive(before, former) != p.inactive(now, j) {
-			p.startSchedule(ctx, j.Spec, isNew)
-		}
+		p.updateJob(ctx, before, now, j, slices.Contains(change.Renewed, j.Spec.Name))
 	}
+}
+
+// updateJob deploys a new or changed job, and restarts its schedule if necessary. The rebuilt
+// argument is true if the job's code has changed.
+func (p *Playground) updateJob(ctx context.Context, before, now *jobs, j *deployedJob, rebuilt bool) {
+	name := j.Spec.Name
+	former := before.byName[name]
+	isNew := former == nil || former.removed
+	if !isNew && !rebuilt && reflect.DeepEqual(former.Function, j.Function) {
+		if j.Spec.After != "" && p.inactive(before, former)+p.inactive(now, j) != "" { // an upstream job may have changed
+			p.startSchedule(ctx, j.Spec, false)
+		}
+		return
+	}
+	apply := p.Lambda.Update
+	what := "rebuilt: the next run uses the new binary"
+	switch {
+	case isNew:
+		apply = p.Lambda.Create
+		what = "is new"
+	case rebuilt && j.Runtime != nil:
+		what = "changed: the next run uses the new version"
+	case !rebuilt:
+		what = "changed: the next run uses the new environment variables"
+	}
+	if err := p.deploy(j, apply); err != nil {
+		p.Board.SetUnscheduled(name, err.Error())
+		p.showChange(name, "update failed: "+err.Error())
+		return
+	}
+	if isNew {
+		p.showLogFile(j)
+	} else if settings := changedSettings(former.Spec, j.Spec); settings != "" {
+		what += ", with " + settings
+	}
+	p.showChange(name, what)
+	if isNew || timingDiffers(former.Spec, j.Spec) || p.inactive(before, former) != p.inactive(now, j) {
+		p.startSchedule(ctx, j.Spec, isNew)
+	}
+}
+
+// timingDiffers reports whether two specs differ in the settings that decide when a job runs.
+func timingDiffers(a, b job.Spec) bool {
+	return a.Schedule != b.Schedule || a.TimeZone != b.TimeZone || a.After != b.After
 }
 
 func (p *Playground) showChange(job, what string) {

@@ -87,7 +87,8 @@ func forDates(name string) string { return name + "-dates" }
 
 func (l *dateLocks) open(client *dynamodb.Client, locks string) (err error) {
 	l.client = client
-	if l.table, err = lockkit.New(client, forDates(locks), lockOptions...); err != nil {
+	l.table, err = lockkit.New(client, forDates(locks), lockOptions...)
+	if err != nil {
 		return err
 	}
 	l.controls = control.New(l.table)
@@ -130,7 +131,8 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 		return err
 	}
 	item := maps.Clone(key)
-	item[lockkit.AttrType], item[lockkit.AttrFence] = attribute.String("LOCK"), attribute.Number(token)
+	item[lockkit.AttrType] = attribute.String("LOCK")
+	item[lockkit.AttrFence] = attribute.Number(token)
 	if !done.IsZero() { // a lock without a completed tick makes this the job's first run
 		item[lockkit.AttrTick] = attribute.Number(done.UnixMilli())
 	}
@@ -190,17 +192,25 @@ func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (con
 		return state, nil
 	}
 	simulated, err := l.controls.Look(ctx, state.Job)
-	state.Owner, state.Holder, state.Lease, state.Renewed, state.Run, state.Prev = simulated.Owner, simulated.Holder, simulated.Lease, simulated.Renewed, simulated.Run, simulated.Prev
-	state.Chain, state.Partitions = simulated.Chain, simulated.Partitions
+	state.Owner = simulated.Owner
+	state.Holder = simulated.Holder
+	state.Lease = simulated.Lease
+	state.Renewed = simulated.Renewed
+	state.Run = simulated.Run
+	state.Prev = simulated.Prev
+	state.Chain = simulated.Chain
+	state.Partitions = simulated.Partitions
 	return state, err
 }
 
 // dateFunction derives the function for simulated dates from the job's regular function.
 func (p *Playground) dateFunction(own lambda.Function, j *deployedJob) (lambda.Function, error) {
 	f := own
-	f.Name, f.Retries = j.dates.function, 0
+	f.Name = j.dates.function
+	f.Retries = 0
 	f.Env = maps.Clone(own.Env)
-	f.Env["SOLOTICK_LOCK_TABLE"], f.Env["SOLOTICK_EVENT_BUS"] = forDates(p.Locks), forDates(bus)
+	f.Env["SOLOTICK_LOCK_TABLE"] = forDates(p.Locks)
+	f.Env["SOLOTICK_EVENT_BUS"] = forDates(bus)
 	f.EnvFor = func(id string) map[string]string {
 		caller := endpoint.CallerOf(p.logStream(id))
 		p.dates.runners.Store(caller, j.dates)

@@ -163,7 +163,8 @@ func (p *Playground) simulateTicks(ctx context.Context, job string, ticks []time
 	}
 	stoppable, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	runner, dates := p.job(job).dates, &dateSimulation{stop, make(chan struct{})}
+	runner := p.job(job).dates
+	dates := &dateSimulation{stop: stop, ended: make(chan struct{})}
 	if !runner.active.CompareAndSwap(nil, dates) {
 		return errBusy(job)
 	}

@@ -35,7 +35,8 @@ var varying = regexp.MustCompile(`\S*\d\S*`)
 func (f *failures) add(job, message string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	known, kind := f.known[job], varying.ReplaceAllString(message, "")
+	known := f.known[job]
+	kind := varying.ReplaceAllString(message, "")
 	if len(known) == maxFailures || slices.Contains(known, kind) {
 		return false
 	}
@@ -80,14 +81,16 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 		if !p.yields.add(run.Job, "") {
 			return
 		}
-		m.Event, m.Text = "yielded", fmt.Sprintf("yielded%s. %s", p.atTick(run), run.Why)
+		m.Event = "yielded"
+		m.Text = fmt.Sprintf("yielded%s. %s", p.atTick(run), run.Why)
 	case failed && p.failures.add(run.Job, message):
 		m.Event = "failed"
 		m.Text = fmt.Sprintf("failed%s: %s (more: %s/#run/%s/%s)", p.atTick(run), summarizeFailure(run.Job, message), p.URL, url.PathEscape(run.Job), run.Name)
 	case run.Outcome == board.Returned && p.job(run.Job).Adopted() != nil:
 		return // this event bypassed the lock, so its success does not show that scheduled runs recovered
 	case run.Done() && p.failures.end(run.Job):
-		m.Event, m.Text = "recovered", "is succeeding again"
+		m.Event = "recovered"
+		m.Text = "is succeeding again"
 	default:
 		return
 	}

@@ -46,7 +46,8 @@ func (p *Playground) Finish(ctx context.Context, job string, input []byte, f Fol
 	j := p.job(job)
 	c := &chain{Follow: f, p: p, job: j, function: j.function, locks: p.lockTable}
 	if j.Spec.FinishWithin > 0 {
-		if c.locks, err = p.lockTableOf(j); err != nil {
+		c.locks, err = p.lockTableOf(j)
+		if err != nil {
 			return result, err
 		}
 	}
@@ -102,7 +103,8 @@ func (c *chain) run(ctx, stoppable context.Context, input []byte) (Invocation, e
 }
 
 func (c *chain) invoke(ctx context.Context, input []byte) (r Invocation) {
-	if r.Result, r.err = c.p.Lambda.Invoke(ctx, c.function, input); r.err == nil {
+	r.Result, r.err = c.p.Lambda.Invoke(ctx, c.function, input)
+	if r.err == nil {
 		r.Run, r.err = c.p.Board.Await(ctx, func(run board.Run) bool { return run.Request == r.RequestID && run.Ended != 0 })
 	}
 	return r
@@ -122,19 +124,23 @@ func (c *chain) record(result Invocation) (singleton.Result, error) {
 	} else if logged := result.Run.Result; logged != nil { // the response may be the handler's own
 		r = logged.Result
 	}
-	if !c.failed && (!c.completed || result.FunctionError != "" || r.Outcome == singleton.Completed) {
+	replacesCompletion := result.FunctionError != "" || r.Outcome == singleton.Completed
+	if !c.failed && (!c.completed || replacesCompletion) {
 		c.result = result
 	}
 	switch {
 	case result.FunctionError == lambda.ErrorExit && c.Crashes > 0 && c.job.Spec.FinishWithin > 0:
 		c.Crashes--
-		c.recovering, r = true, singleton.Result{}
+		c.recovering = true
+		r = singleton.Result{}
 	case result.FunctionError != "":
-		c.failed, r = true, singleton.Result{}
+		c.failed = true
+		r = singleton.Result{}
 	case r.Outcome == singleton.Completed:
 		c.completed = true
 	}
-	c.continued, c.nextCheck = r.Outcome == singleton.Continued, time.Time{}
+	c.continued = r.Outcome == singleton.Continued
+	c.nextCheck = time.Time{}
 	return r, nil
 }
 

@@ -75,7 +75,8 @@ func (js *jobs) withFunctions(functions []project.Function) *jobs {
 	for _, f := range functions {
 		j := &deployedJob{Function: f}
 		if former := next.byName[f.Spec.Name]; former != nil {
-			j.function, j.dates = former.function, former.dates
+			j.function = former.function
+			j.dates = former.dates
 		} else {
 			j.function = next.addFunction(f.Spec.Name, functionName(f.Spec.Name))
 		}
@@ -104,7 +105,10 @@ func (js *jobs) addFunction(job, wanted string) string {
 // functionName replaces characters that are invalid in a Lambda function name.
 func functionName(job string) string {
 	name := strings.Map(func(r rune) rune {
-		if r < 128 && (r == '-' || r == '_' || '0' <= r && r <= '9' || 'a' <= r|0x20 && r|0x20 <= 'z') {
+		isDigit := '0' <= r && r <= '9'
+		lower := r | 0x20 // for an ASCII letter
+		isLetter := 'a' <= lower && lower <= 'z'
+		if r < 128 && (r == '-' || r == '_' || isDigit || isLetter) {
 			return r
 		}
 		return '-'
@@ -124,7 +128,8 @@ func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) e
 		return err
 	}
 	if p.debugDir != "" {
-		own.PauseFile, dates.PauseFile = filepath.Join(p.debugDir, own.Name), filepath.Join(p.debugDir, dates.Name)
+		own.PauseFile = filepath.Join(p.debugDir, own.Name)
+		dates.PauseFile = filepath.Join(p.debugDir, dates.Name)
 	}
 	if err := apply(own); err != nil { // return early to avoid reporting the same error twice
 		return err
@@ -165,7 +170,9 @@ const logLevel = "AWS_LAMBDA_LOG_LEVEL"
 // wrap configures a non-Go function to start through the wrapper, as it does when deployed.
 func wrap(f *lambda.Function, own project.Function) {
 	r := own.Runtime
-	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Dir, r.Handler
+	f.Args = append([]string{project.WrapperCommand}, r.Command...)
+	f.Root = r.Dir
+	f.Handler = r.Handler
 	f.Env[describe.Spec] = describe.WriteSpec(schedule.WithInterval(own.Spec))
 	if own.Spec.FinishWithin > 0 {
 		f.Env[describe.Continuations] = "true"
@@ -239,11 +246,16 @@ func (p *Playground) findProcess(is func(lambda.Environment) bool) (env lambda.E
 func (p *Playground) manifest() manifest.Manifest {
 	m := manifest.Manifest{Table: manifest.Table{Name: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute}, Bus: bus}
 	for _, j := range p.jobs().current {
-		spec, name, off := j.Spec, j.function, p.inactive(p.jobs(), j) != ""
+		spec := j.Spec
+		name := j.function
+		off := p.inactive(p.jobs(), j) != ""
+		accelerated := p.options.Speed > 1 && !off
 		if spec.After != "" {
 			name = ""
-		} else if _, _, err := parseSchedule(spec); err != nil || p.options.Speed > 1 && !off { // ticks do not follow the declared schedule
-			spec.Schedule, name, off = "", "", false
+		} else if _, _, err := parseSchedule(spec); err != nil || accelerated { // ticks do not follow the declared schedule
+			spec.Schedule = ""
+			name = ""
+			off = false
 		}
 		language, event := "", any(nil)
 		if j.Runtime != nil {

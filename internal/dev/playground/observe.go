@@ -60,7 +60,8 @@ func (p *Playground) openLogs() (err error) {
 	if p.options.Logs == "" {
 		return nil
 	}
-	if p.logs, err = runlog.Open(p.options.Logs); err != nil {
+	p.logs, err = runlog.Open(p.options.Logs)
+	if err != nil {
 		return err
 	}
 	for _, j := range p.jobs().current {

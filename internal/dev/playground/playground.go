@@ -134,7 +134,8 @@ type Playground struct {
 // also canceled, with a cause, if an external DynamoDB stops responding. If Open succeeds, the
 // caller must call Close.
 func Open(ctx context.Context, o Options) (*Playground, context.Context, error) {
-	o.Out, o.ObserverPeriod = Shared(o.Out), cmp.Or(o.ObserverPeriod, ObserverPeriod)
+	o.Out = Shared(o.Out)
+	o.ObserverPeriod = cmp.Or(o.ObserverPeriod, ObserverPeriod)
 	if o.WithOut == nil {
 		o.WithOut = o.Out
 	}
@@ -160,16 +161,19 @@ func Open(ctx context.Context, o Options) (*Playground, context.Context, error) 
 
 func (p *Playground) open(ctx context.Context) (err error) {
 	p.tables, p.Locks = newTables(p.options.Tables, p.options.Endpoint)
-	if p.Endpoint, err = endpoint.Open(ctx, p.options.Endpoint, p.Locks, p.observeRequest, p.fail); err != nil {
+	p.Endpoint, err = endpoint.Open(ctx, p.options.Endpoint, p.Locks, p.observeRequest, p.fail)
+	if err != nil {
 		return err
 	}
-	p.Endpoint.Network, p.Endpoint.Now = p.options.Network, p.dates.now
+	p.Endpoint.Network = p.options.Network
+	p.Endpoint.Now = p.dates.now
 	p.Endpoint.Locks = append(p.Endpoint.Locks, forDates(p.Locks))
 	if err := p.openLogs(); err != nil {
 		return err
 	}
 	if p.options.Debug && CanDebug {
-		if p.debugDir, err = os.MkdirTemp("", "solotick-"); err != nil {
+		p.debugDir, err = os.MkdirTemp("", "solotick-")
+		if err != nil {
 			return err
 		}
 	}
@@ -200,19 +204,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	locks, err := lockkit.New(p.Client, p.Locks, lockOptions...)
-	if err != nil {
-		return err
-	}
-	p.lockTable, p.controls = locks, control.New(locks)
-	if err := p.dates.open(p.Client, p.Locks); err != nil {
-		return err
-	}
-	table := history.Config{Table: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute, Retention: p.retention()}
-	if p.history, err = history.New(p.Client, table); err == nil {
-		p.records, err = records.New(p.Client, table)
-	}
-	if err != nil {
+	if err := p.openStores(); err != nil {
 		return err
 	}
 	if err := p.releaseDeadLocks(ctx); err != nil {
@@ -226,6 +218,25 @@ func (p *Playground) open(ctx context.Context) (err error) {
 		p.showPastRuns(ctx, j.Spec.Name)
 	}
 	return nil
+}
+
+// openStores creates the clients for the locks, the history and the observer's records.
+func (p *Playground) openStores() (err error) {
+	p.lockTable, err = lockkit.New(p.Client, p.Locks, lockOptions...)
+	if err != nil {
+		return err
+	}
+	p.controls = control.New(p.lockTable)
+	if err := p.dates.open(p.Client, p.Locks); err != nil {
+		return err
+	}
+	table := history.Config{Table: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute, Retention: p.retention()}
+	p.history, err = history.New(p.Client, table)
+	if err != nil {
+		return err
+	}
+	p.records, err = records.New(p.Client, table)
+	return err
 }
 
 // Close stops the components in reverse start order. It first releases delayed requests to

@@ -198,7 +198,10 @@ func (e *ExitError) Error() string { return fmt.Sprintf("the command exited with
 func (p *Playground) runCommand(ctx context.Context) error {
 	c := p.options.Command
 	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
-	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = p.commandEnvironment(), c.In, c.Out, c.Err
+	cmd.Env = p.commandEnvironment()
+	cmd.Stdin = c.In
+	cmd.Stdout = c.Out
+	cmd.Stderr = c.Err
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
 	err := cmd.Run()
@@ -265,7 +268,8 @@ const keepGroup = `/bin/sh -c "$1" && exec sleep 2147483647`
 func (p *Playground) runWith(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", keepGroup, "solotick-with", p.options.With)
 	cmd.Env = p.commandEnvironment()
-	cmd.Stdout, cmd.Stderr = p.options.WithOut, p.options.WithOut
+	cmd.Stdout = p.options.WithOut
+	cmd.Stderr = p.options.WithOut
 	cmd.WaitDelay = 2 * time.Second
 	end := group.Own(cmd)
 	if err := cmd.Start(); err != nil {

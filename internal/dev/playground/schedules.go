@@ -98,7 +98,8 @@ func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bo
 		default:
 			p.deliverDue(spec.Name, begin)
 		}
-		ticker{times, begin, p.options.Speed, wallClock}.run(ctx,
+		t := ticker{times: times, begin: begin, speed: p.options.Speed, now: wallClock}
+		t.run(ctx,
 			func(fires time.Time) { p.Board.SetNext(spec.Name, fires) },
 			func(due time.Time) {
 				if p.job(spec.Name).dates.awaitIdle(ctx) && !p.Board.IsOnTour(spec.Name) && !p.isDebugged(spec.Name) { // a tour delivers its own ticks

@@ -43,7 +43,8 @@ func (p *Playground) serve(ctx context.Context) (err error) {
 	preferred := defaultAddress(p.options.Root, 0)
 	for number := range byte(10) {
 		address := defaultAddress(p.options.Root, number)
-		if p.server, err = endpoint.Serve(ctx, address, p.handler()); err == nil {
+		p.server, err = endpoint.Serve(ctx, address, p.handler())
+		if err == nil {
 			if address != preferred {
 				p.warn(fmt.Sprintf("The default address %s is taken, so the web UI is at %s.", preferred, address))
 			}
@@ -119,7 +120,8 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		return fmt.Errorf("unknown action %q: must be one of %s", a.Do, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
 	if onJob[a.Do] != nil {
-		if j = p.job(a.Job); j == nil || j.removed {
+		j = p.job(a.Job)
+		if j == nil || j.removed {
 			var names []string
 			for _, other := range p.jobs().current {
 				names = append(names, other.Spec.Name)

@@ -81,7 +81,8 @@ func (t *tables) create(ctx context.Context, client *dynamodb.Client, tables []d
 		if err == nil {
 			t.created = append(t.created, *in.TableName)
 			wait := dynamodb.NewTableExistsWaiter(client, func(o *dynamodb.TableExistsWaiterOptions) {
-				o.MinDelay, o.MaxDelay = 100*time.Millisecond, time.Second
+				o.MinDelay = 100 * time.Millisecond
+				o.MaxDelay = time.Second
 			})
 			err = wait.Wait(ctx, &dynamodb.DescribeTableInput{TableName: in.TableName}, time.Minute)
 		}
@@ -101,7 +102,8 @@ func (t *tables) drop(ctx context.Context, client *dynamodb.Client) error {
 	for _, table := range t.created {
 		_, err := client.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: aws.String(table)})
 		if _, missing := errors.AsType[*types.ResourceNotFoundException](err); err != nil && !missing {
-			left, why = append(left, table), err
+			left = append(left, table)
+			why = err
 		}
 	}
 	if why != nil {
@@ -205,7 +207,8 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 		for _, lock := range locks {
 			// A lock labeled datesHolder was held by the previous `solotick up` process itself. That
 			// process must have exited, because this process was able to lock the state directory.
-			if !lock.Held() || lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) {
+			mayBeAlive := func() bool { return lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) }
+			if !lock.Held() || mayBeAlive() {
 				continue
 			}
 			if err := p.controls.Release(ctx, lock, "solotick up", why); err != nil {
@@ -243,10 +246,11 @@ func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput)
 	now := state.Table{Key: keyOf(in), Definition: checksum(in), Items: before.Items}
 	_, err := m.client.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &name})
 	_, missing := errors.AsType[*types.ResourceNotFoundException](err)
+	keyChanged := known && before.Key != now.Key
 	switch {
 	case err != nil && !missing:
 		return err
-	case missing || known && before.Key != now.Key: // on AWS, a key change also replaces the table
+	case missing || keyChanged: // on AWS, a key change also replaces the table
 		if !missing {
 			m.warn(fmt.Sprintf("Table %s was recreated because its key changed from %s to %s.", name, before.Key, now.Key))
 		}

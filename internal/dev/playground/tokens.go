@@ -44,9 +44,9 @@ func (p *Playground) adoptTokens(r *http.Request) {
 		job := j.Spec.Name
 		highest := state.Tokens(p.options.Tokens).Highest(job)
 		stored, _ := p.tokens.Load(job)
-		// Token 0 means that the lock does not exist yet. Its first token will come from the
-		// clock.
-		if own, known := stored.(int64); highest <= own || known && own == 0 {
+		own, known := stored.(int64)
+		lockIsNew := known && own == 0 // its first token will come from the clock
+		if highest <= own || lockIsNew {
 			continue
 		}
 		if err := p.raiseToken(r.Context(), job, highest); err != nil && r.Context().Err() == nil {

@@ -82,7 +82,9 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 		return err
 	}
 	next, err := p.Board.Await(ctx, func(r board.Run) bool {
-		return r.Job == job && r.Token > first.Token && r.HasMark("wrote") || r.ID == first.ID && r.Thawed()
+		tookOver := r.Job == job && r.Token > first.Token && r.HasMark("wrote")
+		thawedEarly := r.ID == first.ID && r.Thawed()
+		return tookOver || thawedEarly
 	})
 	if err != nil {
 		return fmt.Errorf("no run took over: %w", err)

@@ -85,7 +85,9 @@ func (a *Adopted) input(encoded []byte) ([]byte, error) {
 func (in *input) applyTriggers(c command, o Options) []command {
 	j := in.schema.Jobs[c.spec.Name]
 	a := j.Adoption
-	if keeps := c.fromFlag && o.KeepEvent || !c.fromFlag && a != nil && !o.TickEvent; !keeps {
+	keepsByFlag := c.fromFlag && o.KeepEvent
+	keepsByTemplate := !c.fromFlag && a != nil && !o.TickEvent
+	if keeps := keepsByFlag || keepsByTemplate; !keeps {
 		if c.spec.Timeout != 0 { // only raise the timeout here; a lower --timeout is applied after validation
 			c.spec.Timeout = max(c.spec.Timeout, o.Timeout)
 		}
@@ -113,7 +115,10 @@ func (in *input) keepTriggers(c command, j schema.Job, o Options) (all []command
 			flags = append(flags, "--command", text)
 		}
 	}
-	if local := j.Spec.Timeout; local != 0 && local == c.spec.Timeout && j.Timeout != 0 && local != j.Timeout && o.Timeout == 0 {
+	local := j.Spec.Timeout
+	usesLocal := local != 0 && local == c.spec.Timeout
+	differsOnAWS := j.Timeout != 0 && local != j.Timeout
+	if usesLocal && differsOnAWS && o.Timeout == 0 {
 		c.notes = append(c.notes, fmt.Sprintf("%s: warning: local runs use the timeout in %s, %s, but Lambda uses the function's Timeout, %s: remove the timeout from %[2]s",
 			name, describe.Spec, describe.FormatDuration(local), describe.FormatDuration(j.Timeout)))
 	}
@@ -127,7 +132,8 @@ func (in *input) keepTriggers(c command, j schema.Job, o Options) (all []command
 			c.spec.Name += "/" + t.Name
 			in.schema.Jobs[c.spec.Name] = j
 		}
-		c.adopted, c.notes = &Adopted{Function: name, Trigger: t, Reference: a.Reference(name, t), flags: flags, missing: in.missingNotes(o, name)}, slices.Clone(c.notes)
+		c.adopted = &Adopted{Function: name, Trigger: t, Reference: a.Reference(name, t), flags: flags, missing: in.missingNotes(o, name)}
+		c.notes = slices.Clone(c.notes)
 		c.err = errors.Join(c.err, a.Err, c.adopt(a, maps.Clone(env), advice, o))
 		c.notes = append(c.notes, tagNotes(name, c.spec, a)...)
 		all = append(all, c)
@@ -152,10 +158,15 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 			return err
 		}
 	}
-	settings.Name, settings.Timeout, settings.Lease = "", 0, cmp.Or(o.Lease, settings.Lease)
-	a.Env, env[describe.Spec], env[trigger.NameVariable] = env, describe.WriteSpec(settings), c.spec.Name
+	settings.Name = ""
+	settings.Timeout = 0
+	settings.Lease = cmp.Or(o.Lease, settings.Lease)
+	a.Env = env
+	env[describe.Spec] = describe.WriteSpec(settings)
+	env[trigger.NameVariable] = c.spec.Name
 	getenv := func(name string) string { return a.Env[name] }
-	if a.Config, err = trigger.Load(getenv); err != nil {
+	a.Config, err = trigger.Load(getenv)
+	if err != nil {
 		return err
 	}
 	if t := a.Trigger; t.InputErr == nil && !t.Observer {
@@ -170,7 +181,8 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 	}
 	if preview {
 		a.Env[trigger.InputsVariable] = localInputs(declaration(a.Trigger))
-		if a.Config, err = trigger.Load(getenv); err != nil {
+		a.Config, err = trigger.Load(getenv)
+		if err != nil {
 			return err
 		}
 	}
@@ -187,8 +199,10 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 	if err != nil {
 		return err
 	}
-	spec.Schedule, spec.TimeZone = cmp.Or(a.Trigger.Schedule, spec.Schedule), cmp.Or(a.Trigger.TimeZone, spec.TimeZone)
-	if a.Retries = cmp.Or(spec.Retries, function.Retries); spec.FinishWithin == 0 {
+	spec.Schedule = cmp.Or(a.Trigger.Schedule, spec.Schedule)
+	spec.TimeZone = cmp.Or(a.Trigger.TimeZone, spec.TimeZone)
+	a.Retries = cmp.Or(spec.Retries, function.Retries)
+	if spec.FinishWithin == 0 {
 		spec.Retries = a.Retries
 	}
 	c.spec = spec
@@ -301,7 +315,8 @@ func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'",
 func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 	if c.spec.Lease == 0 && c.spec.Validate() != nil { // the default lease may not fit the timeout
 		if derived, err := (trigger.Config{}).Spec(c.spec.Name, c.spec.Timeout); err == nil {
-			c.spec.Lease, c.spec.Reserve = derived.Lease, cmp.Or(c.spec.Reserve, derived.Reserve)
+			c.spec.Lease = derived.Lease
+			c.spec.Reserve = cmp.Or(c.spec.Reserve, derived.Reserve)
 		}
 	}
 	t := triggers[0]
@@ -317,7 +332,9 @@ func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 	if len(triggers) > 1 || !isObject || reserved != nil {
 		note("cannot use the template's schedules and inputs, and sends only a tick")
 	} else {
-		c.spec.Schedule, c.spec.TimeZone, c.event = cmp.Or(c.spec.Schedule, t.Schedule), cmp.Or(c.spec.TimeZone, t.TimeZone), fields
+		c.spec.Schedule = cmp.Or(c.spec.Schedule, t.Schedule)
+		c.spec.TimeZone = cmp.Or(c.spec.TimeZone, t.TimeZone)
+		c.event = fields
 		if !requested {
 			note("overwrites the input fields tick, attempt and execution_id, and wraps the response in a run result")
 		}

@@ -24,7 +24,9 @@ func isForeign(binary []byte) bool {
 		return false
 	}
 	for _, s := range info.Settings {
-		if s.Key == "GOOS" && s.Value != runtime.GOOS || s.Key == "GOARCH" && s.Value != runtime.GOARCH && runtime.GOOS != "darwin" { // macOS has Rosetta
+		otherOS := s.Key == "GOOS" && s.Value != runtime.GOOS
+		otherCPU := s.Key == "GOARCH" && s.Value != runtime.GOARCH && runtime.GOOS != "darwin" // macOS has Rosetta
+		if otherOS || otherCPU {
 			return true
 		}
 	}

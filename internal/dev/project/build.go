@@ -162,7 +162,8 @@ func (l *loader) lockDir(name, root string) error {
 		}
 		free, err := local.TryLock(lock)
 		if free {
-			l.dir, l.lock = dir, lock
+			l.dir = dir
+			l.lock = lock
 			return nil
 		}
 		_ = lock.Close()
@@ -197,12 +198,14 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 		for _, p := range round {
 			if roundErr != nil { // compile each package alone to find out which ones are broken
 				if err := l.compile(ctx, dir, p); err != nil {
-					broken, errs = append(broken, brokenProgram(p.ImportPath, err)), append(errs, err)
+					broken = append(broken, brokenProgram(p.ImportPath, err))
+					errs = append(errs, err)
 					continue
 				}
 			}
 			// Use a directory per package, so that its path is stable as jobs are added and removed.
-			own, name := fmt.Sprintf("%.4x", sha256.Sum256([]byte(p.ImportPath))), executable(p.ImportPath)
+			own := fmt.Sprintf("%.4x", sha256.Sum256([]byte(p.ImportPath)))
+			name := executable(p.ImportPath)
 			built = append(built, program{
 				name: p.ImportPath, named: p.named(), dir: p.Dir, about: packagePreamble.ReplaceAllString(p.Doc, ""),
 				built: filepath.Join(dir, name), installed: filepath.Join(l.dir, "play", own, name),

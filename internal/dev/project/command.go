@@ -1,7 +1,6 @@
 package project
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	_ "embed"
@@ -10,11 +9,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/mattn/go-shellwords"
 
@@ -100,7 +97,8 @@ type command struct {
 // named reports whether name is the name of this job or of its function. A function with
 // several schedules has one job per schedule, and the function's name matches them all.
 func (c *command) named(name string) bool {
-	return c.spec.Name == name || c.adopted != nil && c.adopted.Function == name
+	ofFunction := c.adopted != nil && c.adopted.Function == name
+	return c.spec.Name == name || ofFunction
 }
 
 const wantCommand = "expected NAME=COMMAND or FILE=COMMAND, such as functions/digest/job.json=python3 -m awslambdaric app.handler"
@@ -109,15 +107,20 @@ const wantCommand = "expected NAME=COMMAND or FILE=COMMAND, such as functions/di
 // settings file. A settings file also selects the code directory.
 func parseCommand(text string) (c command, err error) {
 	target, line, _ := strings.Cut(text, "=")
-	if target = strings.TrimSpace(target); target == "" || strings.TrimSpace(line) == "" {
+	target = strings.TrimSpace(target)
+	if target == "" || strings.TrimSpace(line) == "" {
 		return c, fmt.Errorf("invalid --command %q: %s", text, wantCommand)
 	}
-	if c.words, err = shellwords.Parse(line); err != nil || len(c.words) == 0 {
+	c.words, err = shellwords.Parse(line)
+	if err != nil || len(c.words) == 0 {
 		return c, fmt.Errorf("invalid --command %q: unclosed quote or multiple commands; %s", line, wantCommand)
 	}
-	c.spec.Name, c.fromFlag = target, true
-	if c.fromFile = strings.EqualFold(filepath.Ext(target), ".json"); c.fromFile {
-		if c.spec, err = readSpec(target); err != nil {
+	c.spec.Name = target
+	c.fromFlag = true
+	c.fromFile = strings.EqualFold(filepath.Ext(target), ".json")
+	if c.fromFile {
+		c.spec, err = readSpec(target)
+		if err != nil {
 			return c, fmt.Errorf("--command: %w", err)
 		}
 		if c.spec.Name == "" {
@@ -143,45 +146,28 @@ func readSpec(path string) (spec job.Spec, err error) {
 // readCommands combines --command with the templates' functions. A command's settings override
 // the template's settings.
 func (in *input) readCommands(o Options) error {
-	var errs []error
-	all := map[string]command{}
-	for _, text := range o.Commands {
-		c, err := parseCommand(text)
-		if _, twice := all[c.spec.Name]; twice && err == nil {
-			err = fmt.Errorf("--command defines job %s twice: remove or rename one", c.spec.Name)
-		}
-		if _, inTemplate := in.schema.Jobs[c.spec.Name]; err == nil && in.spec != "" && !c.fromFile && !inTemplate {
-			name := c.spec.Name
-			c.spec, err = describe.ReadSpec(c.spec, in.spec)
-			c.spec.Name, in.commandUsesSpec = name, true
-		}
-		errs = append(errs, err)
-		all[c.spec.Name] = c
-	}
+	all, err := in.parseCommands(o.Commands)
 	inGo := o.PrebuiltDir != "" || checkInModule() == nil
 	for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs)) {
 		j := in.schema.Jobs[name]
 		c, fromFlag := all[name]
-		switch a := j.Adoption; {
+		switch {
 		case fromFlag:
 		case j.Wrapped == nil:
 			continue
-		case a != nil && !a.Installed && (inGo && !a.Source || usesLibrary(goSource(j))): // the function may be a Go package
-			if runtime := j.Wrapped.Runtime; runtime != "" && !mayBeGo(runtime) || runtime == "" && a.Variables[describe.Spec] == "" {
-				in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+in.commandHint(o, name, *j.Wrapped, true))
-			}
-			if mayBeGo(j.Wrapped.Runtime) {
-				in.goFunctions = append(in.goFunctions, newGoFunction(name, j))
-			}
-			delete(in.schema.Jobs, name)
+		case mayBePackage(j, inGo):
+			in.leaveToPackages(o, name, j)
 			continue
 		default:
 			c = deployedCommand(name, j)
 		}
-		c.spec.Schedule, c.spec.TimeZone = cmp.Or(c.spec.Schedule, j.Schedule), cmp.Or(c.spec.TimeZone, j.TimeZone)
-		c.spec.Timeout, c.spec.MemoryMB = cmp.Or(c.spec.Timeout, j.Timeout), cmp.Or(c.spec.MemoryMB, j.MemoryMB)
+		c.spec.Schedule = cmp.Or(c.spec.Schedule, j.Schedule)
+		c.spec.TimeZone = cmp.Or(c.spec.TimeZone, j.TimeZone)
+		c.spec.Timeout = cmp.Or(c.spec.Timeout, j.Timeout)
+		c.spec.MemoryMB = cmp.Or(c.spec.MemoryMB, j.MemoryMB)
 		if j.Wrapped != nil {
-			c.code, c.event = *j.Wrapped, j.Event
+			c.code = *j.Wrapped
+			c.event = j.Event
 		}
 		for _, note := range j.Notes {
 			c.notes = append(c.notes, name+": "+note)
@@ -191,7 +177,53 @@ func (in *input) readCommands(o Options) error {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		in.commands = append(in.commands, in.applyTriggers(all[name], o)...)
 	}
-	return errors.Join(errs...)
+	return err
+}
+
+// parseCommands returns the jobs of the --command flags by name. The error lists every invalid flag.
+func (in *input) parseCommands(texts []string) (map[string]command, error) {
+	var errs []error
+	all := map[string]command{}
+	for _, text := range texts {
+		c, err := parseCommand(text)
+		if _, twice := all[c.spec.Name]; twice && err == nil {
+			err = fmt.Errorf("--command defines job %s twice: remove or rename one", c.spec.Name)
+		}
+		_, inTemplate := in.schema.Jobs[c.spec.Name]
+		usesSpec := in.spec != "" && !c.fromFile && !inTemplate
+		if err == nil && usesSpec {
+			name := c.spec.Name
+			c.spec, err = describe.ReadSpec(c.spec, in.spec)
+			c.spec.Name = name
+			in.commandUsesSpec = true
+		}
+		errs = append(errs, err)
+		all[c.spec.Name] = c
+	}
+	return all, errors.Join(errs...)
+}
+
+// mayBePackage reports whether a template's function may be built from a Go package. The inGo
+// argument is true if the project has a Go module or prebuilt binaries.
+func mayBePackage(j schema.Job, inGo bool) bool {
+	a := j.Adoption
+	unwrapped := a != nil && !a.Installed
+	return unwrapped && ((inGo && !a.Source) || usesLibrary(goSource(j)))
+}
+
+// leaveToPackages removes a template's function from the jobs. If the function's runtime can run
+// Go, [loader.deploy] later matches it with a package.
+func (in *input) leaveToPackages(o Options, name string, j schema.Job) {
+	runtime := j.Wrapped.Runtime
+	otherLanguage := runtime != "" && !mayBeGo(runtime)
+	unmarkedImage := runtime == "" && j.Adoption.Variables[describe.Spec] == ""
+	if otherLanguage || unmarkedImage {
+		in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+in.commandHint(o, name, *j.Wrapped, true))
+	}
+	if mayBeGo(runtime) {
+		in.goFunctions = append(in.goFunctions, newGoFunction(name, j))
+	}
+	delete(in.schema.Jobs, name)
 }
 
 // deployedCommand returns the command that Lambda would run for a template's function.
@@ -219,7 +251,8 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 		p.selected = c.named(l.Only)
 		if l.Only == "" || p.selected { // check only the runtimes that will be used
 			var err error
-			if p.runtime, err = l.findRuntime(ctx, c); err != nil {
+			p.runtime, err = l.findRuntime(ctx, c)
+			if err != nil {
 				p.note = fmt.Sprintf("%s is skipped: %v", c.spec.Name, err)
 				_, p.needsSetup = errors.AsType[setupError](err)
 			}
@@ -236,7 +269,8 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 func matchesDir(pattern, dir string) bool {
 	root, below := strings.CutSuffix(pattern, "...")
 	root, err := filepath.Abs(root)
-	return err == nil && (root == dir || below && strings.HasPrefix(dir, strings.TrimSuffix(root, "/")+"/"))
+	isBelow := below && strings.HasPrefix(dir, strings.TrimSuffix(root, "/")+"/")
+	return err == nil && (root == dir || isBelow)
 }
 
 // wantsPackages reports whether Go packages must also be searched. It removes directories that
@@ -247,7 +281,8 @@ func (l *loader) wantsPackages(commands []program) bool {
 	}
 	if len(l.Packages) == 0 {
 		here, err := os.Getwd()
-		return err == nil && moduleRoot(here) != "" || l.otherModules() != nil
+		inModule := err == nil && moduleRoot(here) != ""
+		return inModule || l.otherModules() != nil
 	}
 	l.goPackages = slices.DeleteFunc(slices.Clone(l.Packages), func(pattern string) bool {
 		return slices.ContainsFunc(commands, func(p program) bool {
@@ -256,118 +291,4 @@ func (l *loader) wantsPackages(commands []program) bool {
 		})
 	})
 	return len(l.goPackages) > 0
-}
-
-// findRuntime locates a command's runtime. The error says what to install.
-func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
-	codeErr := l.findCode(&c)
-	if err := errors.Join(c.err, codeErr); err != nil {
-		if c.adopted != nil { // also report input errors and missing values, to save the user a second attempt
-			err = errors.Join(err, c.adopted.Trigger.InputErr)
-			if codeErr == nil || c.needsBuild() { // other errors from findCode already suggest the missing flags
-				err = withNotes(err, c.adopted.missing)
-			}
-		}
-		return nil, err
-	}
-	name, handler, search := c.words[0], c.words[len(c.words)-1], c.dir
-	if c.code.Inline != "" && !c.fromFlag { // inline code is stored in the cache, but .venv is in the project
-		search, _ = os.Getwd()
-	}
-	isNode := name == nodeClient
-	program, err := findProgram(name, search)
-	if err != nil && isNode {
-		name = "node"
-		if program, err = findProgram(name, search); err == nil {
-			client, err := l.cacheFile("client.mjs", builtinNodeClient)
-			if err != nil {
-				return nil, err
-			}
-			c.words = slices.Insert(slices.Clone(c.words), 1, client)
-			if c.code.Runtime != "" { // the handling of callbacks depends on the version
-				c.words = append(c.words, c.code.Runtime)
-			}
-		}
-	}
-	if err != nil {
-		return nil, executableError(name)
-	}
-	words := withInterpreter(program, search)
-	if slices.Contains(c.words, pythonClient) && !l.hasPythonClient(ctx, words) {
-		return nil, setupError(fmt.Sprintf("%s has no module %s: pip install %[2]s boto3", name, pythonClient))
-	}
-	language, _ := languageOf(filepath.Base(name))
-	paths, notes := c.layerPaths()
-	r := &Runtime{
-		Language: language, Command: append(words, c.words[1:]...), Handler: handler, Dir: c.dir, Fence: c.code.Fence,
-		Event: c.event, Adopted: c.adopted, Paths: paths, Notes: slices.Concat(c.notes, notes),
-	}
-	if isNode && l.input.env["NODE_PATH"]+l.input.env["NODE_OPTIONS"] == "" { // either variable can supply packages
-		if err := checkNodePackages(r); err != nil {
-			return nil, err
-		}
-	}
-	return r, l.addClients(r)
-}
-
-// hasPythonClient reports whether an interpreter has the runtime client. It caches positive
-// results.
-func (l *loader) hasPythonClient(ctx context.Context, python []string) bool {
-	key := strings.Join(python, " ")
-	if l.pythons[key] {
-		return true
-	}
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	if exec.CommandContext(ctx, python[0], slices.Concat(python[1:], []string{"-c", "import " + pythonClient})...).Run() != nil {
-		return false
-	}
-	if l.pythons == nil {
-		l.pythons = map[string]bool{}
-	}
-	l.pythons[key] = true
-	return true
-}
-
-// findProgram resolves an executable as a path relative to dir, in the project's installed
-// tools, or on the PATH.
-func findProgram(name, dir string) (string, error) {
-	if strings.Contains(name, "/") {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(dir, name)
-		}
-		return exec.LookPath(name)
-	}
-	for at, before := dir, ""; at != before; at, before = filepath.Dir(at), at {
-		for _, installed := range []string{"node_modules/.bin", ".venv/bin"} {
-			if path, err := exec.LookPath(filepath.Join(at, installed, name)); err == nil {
-				return path, nil
-			}
-		}
-	}
-	path, err := exec.LookPath(name)
-	if err != nil {
-		return "", err
-	}
-	return filepath.Abs(path)
-}
-
-// withInterpreter returns the command line that runs program. For a script that starts with
-// "#!/usr/bin/env NAME", it prepends the path of NAME. The function might not find that
-// interpreter itself, because its PATH differs from the user's.
-func withInterpreter(program, dir string) []string {
-	file, err := os.Open(program)
-	if err != nil {
-		return []string{program}
-	}
-	defer file.Close()
-	begin := make([]byte, 128)
-	n, _ := file.Read(begin) // an empty file fails later, at startup
-	first, _, _ := bytes.Cut(begin[:n], []byte("\n"))
-	if name, is := bytes.CutPrefix(first, []byte("#!/usr/bin/env ")); is {
-		if interpreter, err := findProgram(string(bytes.TrimSpace(name)), dir); err == nil {
-			return []string{interpreter, program}
-		}
-	}
-	return []string{program}
 }

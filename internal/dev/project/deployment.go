@@ -48,21 +48,7 @@ func (l *loader) builtFrom(source string) (jobs []program) {
 func (l *loader) deploy(programs []program) (jobs []program) {
 	matched := map[string]bool{}
 	for _, p := range programs {
-		var own []program
-		for _, f := range l.input.goFunctions {
-			switch {
-			case p.description == nil:
-				matched[f.name] = matched[f.name] || f.dir == "" || sameFile(f.dir, p.dir)
-			case !f.runs(p, l.PrebuiltDir != ""):
-				if p.description.Adopted && p.dir == l.soleJobDir && f.settings().Name == "" {
-					own, matched[f.name] = append(own, l.assumedJobs(p, f)...), true
-				}
-			case p.description.Adopted:
-				own, matched[f.name] = append(own, l.wrapJobs(p, f)...), true
-			case f.marked():
-				own, matched[f.name] = append(own, l.startJob(p, f)), true
-			}
-		}
+		own := l.templateJobs(p, matched)
 		if p.description == nil { // a failed build keeps each job's previous version
 			for _, before := range l.builtFrom(p.name) {
 				own = append(own, program{name: before.name, note: p.note})
@@ -78,6 +64,29 @@ func (l *loader) deploy(programs []program) (jobs []program) {
 	for _, f := range l.input.goFunctions {
 		if !matched[f.name] && f.marked() && len(l.Packages) == 0 {
 			jobs = append(jobs, program{name: f.name, note: f.name + " is skipped: found no package for it that calls solotick.Wrap or solotick.Start; set its CodeUri to the package's directory, or name the directory after the function"})
+		}
+	}
+	return jobs
+}
+
+// templateJobs returns a job for each schedule of the template's functions that run p. It adds
+// those functions to the matched set.
+func (l *loader) templateJobs(p program, matched map[string]bool) (jobs []program) {
+	for _, f := range l.input.goFunctions {
+		switch {
+		case p.description == nil: // p is unusable, and its note also covers the functions that might run it
+			matched[f.name] = matched[f.name] || f.dir == "" || sameFile(f.dir, p.dir)
+		case !f.runs(p, l.PrebuiltDir != ""):
+			if p.description.Adopted && p.dir == l.soleJobDir && f.settings().Name == "" {
+				jobs = append(jobs, l.assumedJobs(p, f)...)
+				matched[f.name] = true
+			}
+		case p.description.Adopted:
+			jobs = append(jobs, l.wrapJobs(p, f)...)
+			matched[f.name] = true
+		case f.marked():
+			jobs = append(jobs, l.startJob(p, f))
+			matched[f.name] = true
 		}
 	}
 	return jobs
@@ -104,7 +113,8 @@ func (f goFunction) notes() (notes []string) {
 
 // as returns a copy of p that runs a job with the given settings.
 func (l *loader) as(p program, function string, spec job.Spec, d deployment, err error) program {
-	d.source, p.deployment = p.name, &d
+	d.source = p.name
+	p.deployment = &d
 	p.name = fmt.Sprintf("%s (%s)", spec.Name, p.name)
 	p.selected = l.Only == function
 	if p.installed != "" { // each job detects a new binary by comparing its own copy
@@ -112,7 +122,8 @@ func (l *loader) as(p program, function string, spec job.Spec, d deployment, err
 	}
 	p.description = &describe.Program{Version: describe.Version, Job: spec, Variables: p.description.Variables}
 	if err != nil {
-		p.description, p.note = nil, fmt.Sprintf("%s is skipped: %v", spec.Name, err)
+		p.description = nil
+		p.note = fmt.Sprintf("%s is skipped: %v", spec.Name, err)
 	}
 	return p
 }
@@ -120,13 +131,15 @@ func (l *loader) as(p program, function string, spec job.Spec, d deployment, err
 // wrapJobs returns a job for each schedule of a function that calls solotick.Wrap.
 func (l *loader) wrapJobs(p program, f goFunction) (jobs []program) {
 	a := *f.Adoption
-	a.Installed, f.Adoption = true, &a
+	a.Installed = true
+	f.Adoption = &a
 	l.input.addJob(f.name, f.Job)
 	c := command{spec: job.Spec{Name: f.name, Timeout: f.Timeout, MemoryMB: f.MemoryMB}, notes: slices.Concat(f.notes(), l.input.missingNotes(l.Options, f.name))}
 	if f.settings().Name != "" {
 		c.err = fmt.Errorf("invalid %s: remove the name, because solotick.Wrap names its locks after the function", describe.Spec)
 	}
-	if f.Wrapped != nil && a.Variables[describe.Spec] == "" && !a.OwnTable && a.Err == nil {
+	unmarked := a.Variables[describe.Spec] == "" && !a.OwnTable
+	if f.Wrapped != nil && unmarked && a.Err == nil {
 		c.notes = append(c.notes, f.name+": warning: on AWS, the observer cannot find this function, so it has no alerts: set SOLOTICK_SPEC to '{}'")
 	}
 	for _, c := range l.input.keepTriggers(c, f.Job, l.Options) {
@@ -151,7 +164,8 @@ func (l *loader) packageJobs(p program) []program {
 	f := goFunction{name: filepath.Base(p.dir)}
 	f.Adoption = &schema.Adoption{Triggers: []schema.Trigger{{Name: f.name, Resource: f.name}}, Variables: map[string]string{describe.Spec: l.input.spec}}
 	settings := f.settings()
-	f.Timeout, f.Adoption.Triggers[0].Observer = settings.Timeout, settings.After != ""
+	f.Timeout = settings.Timeout
+	f.Adoption.Triggers[0].Observer = settings.After != ""
 	if len(l.input.goFunctions) > 0 {
 		f.Notes = []string{"no scheduled function in the template has this package as its CodeUri or is named after it, so the template's settings do not apply"}
 	} else if found := findTemplates(); len(l.Schemas) == 0 && found != nil {
@@ -199,7 +213,8 @@ func (l *loader) startJob(p program, f goFunction) program {
 		}
 	}
 	if !a.Triggers[0].Observer {
-		spec.Schedule, spec.TimeZone = "", ""
+		spec.Schedule = ""
+		spec.TimeZone = ""
 	}
 	for _, t := range a.Triggers {
 		switch {
@@ -209,7 +224,8 @@ func (l *loader) startJob(p program, f goFunction) program {
 		case spec.Schedule != "":
 			d.notes = append(d.notes, fmt.Sprintf("%s: %s does not fire, because a job that calls solotick.Start has one local schedule", f.name, t.Name))
 		default:
-			spec.Schedule, spec.TimeZone = t.Schedule, t.TimeZone
+			spec.Schedule = t.Schedule
+			spec.TimeZone = t.TimeZone
 		}
 	}
 	spec.MemoryMB = cmp.Or(f.MemoryMB, spec.MemoryMB)

@@ -44,7 +44,8 @@ func (l *loader) describeAll(ctx context.Context, programs []program) error {
 			}
 			env := maps.Clone(env)
 			if l.links(binary, "Wrap") { // many existing programs do their work directly unless they find one of Lambda's variables
-				env["AWS_LAMBDA_FUNCTION_NAME"], env["LAMBDA_TASK_ROOT"] = filepath.Base(p.dir), p.dir
+				env["AWS_LAMBDA_FUNCTION_NAME"] = filepath.Base(p.dir)
+				env["LAMBDA_TASK_ROOT"] = p.dir
 			}
 			p.description, p.note = l.describe(ctx, p, filepath.Join(scratch, strconv.Itoa(i)), env)
 		})
@@ -124,7 +125,9 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	ctx, cancel := context.WithTimeout(ctx, l.describeTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, p.built)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = p.dir, output, output
+	cmd.Dir = p.dir
+	cmd.Stdout = output
+	cmd.Stderr = output
 	for name, value := range env {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
@@ -148,9 +151,10 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 		return &describe.Program{Version: describe.Version, Adopted: true}, ""
 	}
 	end := "exited"
-	if exit, is := errors.AsType[*exec.ExitError](err); timedOut {
+	exit, failed := errors.AsType[*exec.ExitError](err)
+	if timedOut {
 		end = "was still running"
-	} else if is {
+	} else if failed {
 		end = "failed with " + exit.Error()
 	}
 	return nil, fmt.Sprintf(`%s is skipped: it %s after %s without calling solotick.Start. %s

@@ -36,7 +36,8 @@ func findTemplates() (found []string) {
 // returns "" if the jobs are defined in another way: by arguments, a Go module or another
 // deployment tool.
 func (o Options) soleTemplate() string {
-	if o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0 || checkInModule() == nil || otherToolFile() != "" {
+	hasArguments := o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0
+	if hasArguments || checkInModule() == nil || otherToolFile() != "" {
 		return ""
 	}
 	if found := findTemplates(); len(found) == 1 {

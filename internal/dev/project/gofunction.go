@@ -39,7 +39,8 @@ func goSource(j schema.Job) string {
 		candidates = append(recipePaths(readAll(filepath.Join(code.Code, "Makefile")), "build-"+j.Adoption.ID), ".")
 	}
 	for _, path := range candidates {
-		if path = filepath.Join(code.Code, path); filepath.Ext(path) == ".go" {
+		path = filepath.Join(code.Code, path)
+		if filepath.Ext(path) == ".go" {
 			path = filepath.Dir(path)
 		}
 		if slices.ContainsFunc(filesIn(path, ""), func(file string) bool { return filepath.Ext(file) == ".go" }) {
@@ -59,7 +60,10 @@ func recipePaths(makefile, target string) (paths []string) {
 			continue
 		}
 		for word := range strings.FieldsSeq(line) {
-			if word = strings.Trim(word, `"';`); inRecipe && !strings.ContainsAny(word[:min(len(word), 1)], "-$/") && strings.Contains(word, "/") {
+			word = strings.Trim(word, `"';`)
+			const notRelative = "-$/" // a flag, a variable or an absolute path
+			isRelativePath := !strings.ContainsAny(word[:min(len(word), 1)], notRelative) && strings.Contains(word, "/")
+			if inRecipe && isRelativePath {
 				paths = append(paths, word)
 			}
 		}
@@ -93,7 +97,8 @@ func (l *loader) otherModules() (dirs []string) {
 // selected one of several jobs, so findSoleJob searches the whole module.
 func (l *loader) findSoleJob(ctx context.Context, found []goPackage) string {
 	functions := l.input.goFunctions
-	if len(found) != 1 || len(functions) != 1 || functions[0].dir != "" || functions[0].Wrapped.Runtime == "" { // an image may have any language
+	// A function without a runtime is an image, which may have any language.
+	if len(found) != 1 || len(functions) != 1 || functions[0].dir != "" || functions[0].Wrapped.Runtime == "" {
 		return ""
 	}
 	all, err := goList(ctx, found[0].Module.Dir, "Name,Dir,GoFiles", []string{"./..."})

@@ -39,7 +39,8 @@ func (o Options) readInput() (*input, error) {
 		errs = append(errs, fmt.Errorf("invalid lease %s: must be between %s and %s, in whole milliseconds", l, job.MinLease, job.MaxLease))
 	}
 	if info, err := os.Stat(o.DotEnv); err == nil && info.Mode().IsRegular() { // a .env directory is a Python virtual environment
-		if in.env, err = in.readVariables(o.DotEnv); err != nil { // the file may belong to another tool
+		in.env, err = in.readVariables(o.DotEnv)
+		if err != nil { // the file may belong to another tool
 			in.notes = append(in.notes, "Ignoring the environment file: "+err.Error())
 			in.env = map[string]string{}
 		}

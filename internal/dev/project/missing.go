@@ -35,9 +35,11 @@ func (in *input) missingValues(function string) (m missingValues) {
 		case j.Withheld[name] != "":
 			m.withheld = append(m.withheld, name)
 		case j.Parameters[name] != "":
-			m.unresolved, m.references = append(m.unresolved, name), append(m.references, j.Parameters[name])
+			m.unresolved = append(m.unresolved, name)
+			m.references = append(m.references, j.Parameters[name])
 		default:
-			m.unresolved, m.flags = append(m.unresolved, name), append(m.flags, "--env", name+"=VALUE")
+			m.unresolved = append(m.unresolved, name)
+			m.flags = append(m.flags, "--env", name+"=VALUE")
 		}
 	}
 	slices.Sort(m.references)

@@ -79,7 +79,8 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 	found, unread, err = l.modulePackages(ctx)
 	l.soleJobDir = l.findSoleJob(ctx, found)
 	others := l.otherModules()
-	if others == nil || err != nil && !errors.Is(err, ErrNoModule) && !errors.Is(err, ErrNoJob) {
+	failed := err != nil && !errors.Is(err, ErrNoModule) && !errors.Is(err, ErrNoJob)
+	if others == nil || failed {
 		return found, unread, err
 	}
 	for _, dir := range others {
@@ -96,38 +97,14 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 // or the user named them. [loader.canStart] confirms each one after the build. Packages that
 // go list cannot load are returned in the unread result, even if err is not nil.
 func (l *loader) modulePackages(ctx context.Context) (found []goPackage, unread []program, err error) {
-	patterns := l.patterns()
-	for _, p := range patterns {
-		if strings.HasPrefix(p, "-") || strings.HasSuffix(p, ".go") || strings.TrimSpace(p) == "" {
-			return nil, nil, fmt.Errorf("invalid package %q: must be a pattern such as ./... or a directory such as ./functions/report", p)
-		}
-	}
-	if _, err := exec.LookPath("go"); err != nil {
-		if err := checkInModule(); err != nil {
-			return nil, nil, err
-		}
-		return nil, nil, fmt.Errorf("building jobs requires Go (%w): install it from https://go.dev/dl", err)
-	}
-	all, err := goList(ctx, ".", "ImportPath,Name,Dir,Doc,Imports,Match,GoFiles,Module,Error", patterns)
-	if ctx.Err() != nil {
-		return nil, nil, context.Cause(ctx)
-	}
-	if !slices.ContainsFunc(all, func(p goPackage) bool { return p.Module.Path != "" }) {
-		if err := checkInModule(); err != nil {
-			return nil, nil, err
-		}
-	}
+	all, err := l.listPackages(ctx)
 	if err != nil {
-		// go list fails in a new CDK app until its first synth has run go mod tidy.
-		if here, _ := os.Getwd(); JobsOf(moduleRoot(here)) != "" {
-			err = l.noJob()
-		}
 		return nil, nil, err
 	}
 	for _, p := range all {
 		known := l.builtFrom(p.ImportPath) != nil
 		switch {
-		case p.Name == "main" && (known || slices.Contains(p.Imports, l.startPackage) && (p.named() || l.callsStart(p))):
+		case p.Name == "main" && (known || l.mayStartJob(p)):
 			found = append(found, p) // the compiler gives a better error
 		case p.Error != nil && (p.named() || slices.Contains(p.Match, p.ImportPath)):
 			return nil, nil, p.err()
@@ -149,6 +126,46 @@ func (l *loader) modulePackages(ctx context.Context) (found []goPackage, unread 
 		return nil, unread, err
 	}
 	return found, unread, nil
+}
+
+// listPackages runs `go list` on the package patterns. Its errors explain an invalid pattern, a
+// missing Go installation and a missing module.
+func (l *loader) listPackages(ctx context.Context) ([]goPackage, error) {
+	patterns := l.patterns()
+	for _, p := range patterns {
+		if strings.HasPrefix(p, "-") || strings.HasSuffix(p, ".go") || strings.TrimSpace(p) == "" {
+			return nil, fmt.Errorf("invalid package %q: must be a pattern such as ./... or a directory such as ./functions/report", p)
+		}
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		if err := checkInModule(); err != nil {
+			return nil, err
+		}
+		return nil, fmt.Errorf("building jobs requires Go (%w): install it from https://go.dev/dl", err)
+	}
+	all, err := goList(ctx, ".", "ImportPath,Name,Dir,Doc,Imports,Match,GoFiles,Module,Error", patterns)
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	if !slices.ContainsFunc(all, func(p goPackage) bool { return p.Module.Path != "" }) {
+		if err := checkInModule(); err != nil {
+			return nil, err
+		}
+	}
+	if err != nil {
+		// go list fails in a new CDK app until its first synth has run go mod tidy.
+		if here, _ := os.Getwd(); JobsOf(moduleRoot(here)) != "" {
+			err = l.noJob()
+		}
+		return nil, err
+	}
+	return all, nil
+}
+
+// mayStartJob reports whether a package imports solotick, and either calls Start or was named by
+// the user.
+func (l *loader) mayStartJob(p goPackage) bool {
+	return slices.Contains(p.Imports, l.startPackage) && (p.named() || l.callsStart(p))
 }
 
 // startFunctions are the functions of the root package that start a job.
@@ -175,7 +192,8 @@ func (l *loader) callsStart(p goPackage) bool {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if call, is := n.(*ast.SelectorExpr); is && slices.Contains(startFunctions, call.Sel.Name) {
 				imported, plain := call.X.(*ast.Ident)
-				found = found || plain && imported.Name == importName
+				fromSolotick := plain && imported.Name == importName
+				found = found || fromSolotick
 			}
 			return !found
 		})
@@ -283,7 +301,8 @@ func modulesBelow(dir string) (found []string) {
 		case err != nil:
 			return fs.SkipDir // not readable
 		case d.Name() == "go.mod" && !d.IsDir():
-			if found = append(found, filepath.Dir(relative)); len(found) == maxFound {
+			found = append(found, filepath.Dir(relative))
+			if len(found) == maxFound {
 				return fs.SkipAll
 			}
 		case !d.IsDir() || path == dir:
@@ -317,11 +336,13 @@ func goList(ctx context.Context, dir, fields string, patterns []string, flags ..
 // output. An error contains the command's messages.
 func runGo(ctx context.Context, dir string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets go remove its temporary files
 	cmd.WaitDelay = time.Second
 	var out, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &stderr
+	cmd.Stdout = &out
+	cmd.Stderr = &stderr
 	err := cmd.Run()
 	switch {
 	case err == nil:

@@ -170,7 +170,8 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	if template != "" {
 		l.Schemas = []string{template}
 	}
-	if l.input, err = l.readInput(); err != nil {
+	l.input, err = l.readInput()
+	if err != nil {
 		return nil, err
 	}
 	if template != "" {
@@ -208,12 +209,13 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 			problems = append(problems, err.Error())
 		}
 	}
-	p := &Project{Tables: l.input.schema.Tables, Items: l.input.items, Notes: l.input.notes, DotEnvNote: l.input.dotEnvNote(l.DotEnv), lock: l.lock}
-	if l.dir != "" {
-		p.Logs = filepath.Join(l.dir, "logs")
+	p, err := l.newProject(programs)
+	if err != nil {
+		return nil, err
 	}
 	if l.PrebuiltDir == "" || l.hasCommands {
-		p.loader, p.Problems = l, problems
+		p.loader = l
+		p.Problems = problems
 		for _, c := range commands {
 			if c.needsSetup {
 				p.Setup = append(p.Setup, c.note)
@@ -222,17 +224,27 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	} else { // prebuilt binaries are never rebuilt
 		p.Notes = append(p.Notes, problems...)
 	}
-	l.current, l.dependencies = map[string]program{}, map[string]bool{}
+	p.Notes = append(p.Notes, l.functionNotes()...)
+	if note := newerRelease(p.Functions, version.Own(version.Module)); note != "" {
+		p.Notes = append(p.Notes, note)
+	}
+	return p, nil
+}
+
+// newProject installs the programs, and returns a project with their functions and the user's input.
+func (l *loader) newProject(programs []program) (*Project, error) {
+	p := &Project{Tables: l.input.schema.Tables, Items: l.input.items, Notes: l.input.notes, DotEnvNote: l.input.dotEnvNote(l.DotEnv), lock: l.lock}
+	if l.dir != "" {
+		p.Logs = filepath.Join(l.dir, "logs")
+	}
+	l.current = map[string]program{}
+	l.dependencies = map[string]bool{}
 	for _, program := range programs {
 		if _, err := program.install(); err != nil {
 			return nil, err
 		}
 		l.current[program.name] = program
 		p.Functions = append(p.Functions, program.function)
-	}
-	p.Notes = append(p.Notes, l.functionNotes()...)
-	if note := newerRelease(p.Functions, version.Own(version.Module)); note != "" {
-		p.Notes = append(p.Notes, note)
 	}
 	return p, nil
 }
@@ -241,7 +253,8 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 // one. In a project that also has non-Go jobs, a failure is an error only if the user named
 // the Go package explicitly.
 func (l *loader) programs(ctx context.Context, commands []program) (programs []program, problems []string, err error) {
-	l.hasCommands, l.goPackages = len(commands) > 0, l.Packages
+	l.hasCommands = len(commands) > 0
+	l.goPackages = l.Packages
 	switch {
 	case l.PrebuiltDir != "":
 		if programs, err = prebuilt(l.PrebuiltDir); err == nil {
@@ -250,13 +263,15 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case !l.hasCommands || l.wantsPackages(commands):
 		programs, err = l.moduleJobs(ctx)
 	}
+	templateIsOnlySource := len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0
+	needsGoJobs := !l.hasCommands || len(l.goPackages) > 0 || l.PrebuiltDir != ""
 	switch {
 	case ctx.Err() != nil:
 		return nil, nil, context.Cause(ctx)
-	case errors.Is(err, ErrNoModule) && len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0:
+	case errors.Is(err, ErrNoModule) && templateIsOnlySource:
 		return nil, nil, noJobError(fmt.Sprintf("no scheduled function found in %s: to run an unscheduled function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
 			strings.Join(l.Schemas, " and ")))
-	case err != nil && (!l.hasCommands || len(l.goPackages) > 0 || l.PrebuiltDir != ""):
+	case err != nil && needsGoJobs:
 		return nil, nil, err
 	case err != nil && !errors.Is(err, ErrNoJob) && !errors.Is(err, ErrNoModule):
 		problems = append(problems, err.Error())
@@ -265,15 +280,20 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 		l.seen = l.snapshot()
 	}
 	if l.lock == nil { // nothing was built, but logs still need a directory
-		root, err := filepath.Abs(l.PrebuiltDir)
-		if err == nil {
-			err = l.lockDir(filepath.Base(root), root)
-		}
-		if err != nil {
+		if err := l.lockLogDir(); err != nil {
 			problems = append(problems, "Cannot write job logs to files: "+err.Error())
 		}
 	}
 	return programs, problems, nil
+}
+
+// lockLogDir locks the cache directory of a project that builds no Go programs.
+func (l *loader) lockLogDir() error {
+	root, err := filepath.Abs(l.PrebuiltDir)
+	if err != nil {
+		return err
+	}
+	return l.lockDir(filepath.Base(root), root)
 }
 
 // prebuilt lists the <name>/bootstrap binaries in a directory.

@@ -84,7 +84,8 @@ func (l *loader) rereadInput(c *Change) bool {
 			c.Notes = append(c.Notes, note)
 		}
 	}
-	c.Items, l.input = in.items, in
+	c.Items = in.items
+	l.input = in
 	return true
 }
 
@@ -96,12 +97,7 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 	var programs []program
 	keep := l.module.Path == ""
 	if !keep {
-		var err error
-		programs, err = l.moduleJobs(ctx)
-		keep = err != nil && !errors.Is(err, ErrNoJob)
-		if keep || err != nil && programs == nil && !l.hasCommands {
-			c.Problems = append(c.Problems, err.Error())
-		}
+		programs, keep = l.rebuildModule(ctx, c)
 	}
 	if keep { // every Go job keeps its previous binary
 		for name, p := range l.current {
@@ -116,7 +112,9 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 		now, changed, err := l.replace(p, next)
 		if err != nil {
 			_, lacksInput := errors.AsType[missingError](err)
-			if inputValid || i < len(programs) && !lacksInput {
+			isGo := i < len(programs)
+			independentOfInput := isGo && !lacksInput
+			if inputValid || independentOfInput {
 				c.Problems = appendNew(c.Problems, []string{err.Error()})
 			}
 			if p.needsSetup && !known {
@@ -127,11 +125,24 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 			}
 			continue
 		}
-		if next[p.name] = now; known && changed {
+		next[p.name] = now
+		if known && changed {
 			c.Renewed = append(c.Renewed, now.function.Spec.Name)
 		}
 	}
 	l.current = next
+}
+
+// rebuildModule builds the module's Go programs and adds any error to c. It reports whether the
+// build failed as a whole. A module without jobs does not count as a failure.
+func (l *loader) rebuildModule(ctx context.Context, c *Change) (programs []program, failed bool) {
+	programs, err := l.moduleJobs(ctx)
+	failed = err != nil && !errors.Is(err, ErrNoJob)
+	noJobLeft := err != nil && programs == nil && !l.hasCommands
+	if failed || noJobLeft {
+		c.Problems = append(c.Problems, err.Error())
+	}
+	return programs, failed
 }
 
 // replace validates a rebuilt program and installs it, so that the job's next run uses it. It

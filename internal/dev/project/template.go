@@ -74,7 +74,10 @@ func useBuildOutput(w *schema.Wrapped, job, template string, parameters map[stri
 	for _, file := range []string{filepath.Join(filepath.Dir(template), builtTemplate), builtTemplate} {
 		s, _ := parseSchema([]byte(readAll(file)), file, parameters) // findCode reports a missing build
 		if built := s.Jobs[job].Wrapped; built != nil && built.Code != "" && hasModule(built.Code, w.Runtime, built.Handler) {
-			w.Code, w.Handler, w.Layers, w.Built = built.Code, built.Handler, built.Layers, true
+			w.Code = built.Code
+			w.Handler = built.Handler
+			w.Layers = built.Layers
+			w.Built = true
 			return
 		}
 	}
@@ -150,7 +153,8 @@ func hasModule(dir, runtime, handler string) bool {
 	module := strings.TrimSuffix(handler, filepath.Ext(handler))
 	suffixes := []string{".js", ".mjs", ".cjs", "/index.js"}
 	if strings.HasPrefix(runtime, "python") {
-		module, suffixes = strings.ReplaceAll(module, ".", "/"), []string{".py", "/__init__.py"}
+		module = strings.ReplaceAll(module, ".", "/")
+		suffixes = []string{".py", "/__init__.py"}
 	}
 	return slices.ContainsFunc(suffixes, func(suffix string) bool { return exists(filepath.Join(dir, module+suffix)) })
 }
@@ -175,8 +179,10 @@ func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 		used := exists(filepath.Join(layer.Dir, "solotick")) // the wrapper's own layer
 		for variable, dirs := range search {
 			for _, dir := range dirs {
-				if dir = filepath.Join(layer.Dir, dir); exists(dir) {
-					paths[variable], used = append(paths[variable], dir), true
+				dir = filepath.Join(layer.Dir, dir)
+				if exists(dir) {
+					paths[variable] = append(paths[variable], dir)
+					used = true
 				}
 			}
 		}
@@ -193,7 +199,8 @@ func (l *loader) functionNotes() (notes []string) {
 	for _, name := range slices.Sorted(maps.Keys(l.current)) {
 		f := l.current[name].function
 		if d := l.current[name].deployment; d != nil {
-			notes, usesSpec = appendNew(notes, d.notes), usesSpec || d.alone
+			notes = appendNew(notes, d.notes)
+			usesSpec = usesSpec || d.alone
 		}
 		if f.Runtime == nil {
 			notes = appendNew(notes, sdkNotes(f))

@@ -66,7 +66,8 @@ func (r cacheResult) checkPuts(fail failFunc) {
 		if seen[p.Document] {
 			fail("document %s was uploaded again, although the target already had it", p.Document)
 		}
-		before, seen[p.Document] = p, true
+		before = p
+		seen[p.Document] = true
 	}
 }
 
@@ -145,10 +146,12 @@ func serveDocuments(ctx context.Context, ignoreTokens bool, observe func(put)) (
 	services.HandleFunc("/source", s.serveSource)
 	services.Handle("/target", s.holdPuts(target))
 	var err error
-	if s.Server, err = endpoint.Serve(ctx, "127.0.0.1:0", loopback.GuardAPI(services)); err != nil {
+	s.Server, err = endpoint.Serve(ctx, "127.0.0.1:0", loopback.GuardAPI(services))
+	if err != nil {
 		return nil, fmt.Errorf("start the document server: %w", err)
 	}
-	s.source, s.target = s.URL+"/source", s.URL+"/target"
+	s.source = s.URL + "/source"
+	s.target = s.URL + "/target"
 	return s, nil
 }
 

@@ -59,7 +59,8 @@ type environment struct {
 // playground stops.
 func (e *environment) start(ctx context.Context, o Options) (context.Context, error) {
 	var err error
-	if e.documents, err = serveDocuments(ctx, o.WithoutFencing, e.observePut); err != nil {
+	e.documents, err = serveDocuments(ctx, o.WithoutFencing, e.observePut)
+	if err != nil {
 		return ctx, err
 	}
 	if err := e.addScenarios(time.Now(), o); err != nil {
@@ -127,7 +128,9 @@ func (e *environment) addScenarios(now time.Time, o Options) error {
 		if err != nil {
 			return err
 		}
-		of.spec.Lease, of.spec.ContendMargin, of.spec.Timeout = lease, margin, timeout
+		of.spec.Lease = lease
+		of.spec.ContendMargin = margin
+		of.spec.Timeout = timeout
 		s := &scenario{environment: e, spec: of.spec, bootstrap: bootstrap, ticks: lastTicks(now, of.every, of.ticks), interrupted: map[int]*interruptedRun{}}
 		of.setUp(s)
 		e.scenarios = append(e.scenarios, s)

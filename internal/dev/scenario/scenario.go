@@ -108,7 +108,8 @@ func (e *environment) runSteps(ctx context.Context) error {
 	var all sync.WaitGroup
 	for _, s := range e.scenarios {
 		all.Go(func() {
-			if s.failed = s.runSteps(running); errors.Is(s.failed, errNotStarted) {
+			s.failed = s.runSteps(running)
+			if errors.Is(s.failed, errNotStarted) {
 				stop(fmt.Errorf("job %s (%s): %w; %s", s.spec.Name, s.bootstrap, s.failed, buildHint))
 			}
 		})

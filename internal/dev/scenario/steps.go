@@ -239,7 +239,8 @@ func (s *scenario) retry(tick int, outcome singleton.Outcome, takeover bool) act
 		}
 		retry.attempt++
 		e := expect("Lambda's retry", outcome)
-		e.takeover, e.deliveries = takeover, []delivery{retry}
+		e.takeover = takeover
+		e.deliveries = []delivery{retry}
 		s.expected = append(s.expected, e)
 		return s.awaitEnd(ctx, retry)
 	}
@@ -259,7 +260,8 @@ func (s *scenario) continuation(takeover bool) action {
 			}
 			if len(requests) > 0 {
 				e := expect("the observer's continuation", singleton.Completed)
-				e.takeover, e.deliveries = takeover, []delivery{{requests[0], 1}}
+				e.takeover = takeover
+				e.deliveries = []delivery{{requests[0], 1}}
 				s.expected = append(s.expected, e)
 				return s.awaitEnd(ctx, e.deliveries[0])
 			}

@@ -82,7 +82,8 @@ func (s *sweeperScenario) place(prefix string, n int, due bool) action {
 			if err := s.putOrder(ctx, s.tables.orders, id, s.begin.Add(-age+time.Duration(len(s.placed))*time.Second), 100); err != nil {
 				return err
 			}
-			s.placed, names = append(s.placed, placedOrder{id, due}), append(names, id)
+			s.placed = append(s.placed, placedOrder{id, due})
+			names = append(names, id)
 		}
 		s.tracef("placed %s (%s)", strings.Join(names, ", "), kind)
 		return nil
@@ -145,7 +146,11 @@ func (r sweeperResult) closers(state orders.Order) string {
 	var b strings.Builder
 	highest := int64(0)
 	for i, c := range state.History {
-		b.WriteString(map[bool]string{true: " by ", false: ", then by "}[i == 0])
+		if i == 0 {
+			b.WriteString(" by ")
+		} else {
+			b.WriteString(", then by ")
+		}
 		b.WriteString(r.tokenName(c.Token))
 		if c.Token < highest {
 			b.WriteString(", a stale holder")

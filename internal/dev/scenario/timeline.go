@@ -51,7 +51,8 @@ func (t *timeline) follow(ctx context.Context, b *board.Board) {
 		err := b.Wait(ctx, revision)
 		view := b.Since(0)
 		t.print(view)
-		if revision = view.Revision; err != nil {
+		revision = view.Revision
+		if err != nil {
 			return
 		}
 	}

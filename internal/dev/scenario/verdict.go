@@ -75,7 +75,11 @@ func (t *timeline) printVerdict(results []result) bool {
 			passed = false
 		})
 	}
-	t.printf("verdict: %s\n", map[bool]string{true: "ok", false: "FAILED"}[passed])
+	verdict := "FAILED"
+	if passed {
+		verdict = "ok"
+	}
+	t.printf("verdict: %s\n", verdict)
 	return passed
 }
 
@@ -133,7 +137,8 @@ func (r jobResult) checkOutcomes(fail failFunc) {
 		var outcomes, names []string
 		for _, d := range e.deliveries {
 			of := r.runFor(d)
-			outcomes, names = append(outcomes, cmp.Or(of.Outcome, "running")), append(names, of.name)
+			outcomes = append(outcomes, cmp.Or(of.Outcome, "running"))
+			names = append(names, of.name)
 			if e.takeover && (of.Result == nil || of.Result.Takeover == nil) {
 				fail("%s (%s): the result reports no takeover", e.what, of.name)
 			}
@@ -178,7 +183,10 @@ func (r jobResult) checkLock(fail failFunc) {
 // cost counts a run's DynamoDB requests.
 type cost struct{ lock, other int }
 
-func (c *cost) add(other cost) { c.lock, c.other = c.lock+other.lock, c.other+other.other }
+func (c *cost) add(other cost) {
+	c.lock += other.lock
+	c.other += other.other
+}
 
 // costOf counts the requests that a process sent between the start of this run and the start
 // of its next run.
@@ -190,8 +198,9 @@ func (r jobResult) costOf(of run) (sum cost) {
 		}
 	}
 	for _, c := range r.calls {
+		inLaterRun := !next.IsZero() && !c.Sent.Before(next)
 		switch {
-		case c.Caller != of.Caller || c.Sent.Before(of.Delivered) || !next.IsZero() && !c.Sent.Before(next):
+		case c.Caller != of.Caller || c.Sent.Before(of.Delivered) || inLaterRun:
 		case c.OnLock:
 			sum.lock++
 		default:

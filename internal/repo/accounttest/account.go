@@ -89,10 +89,12 @@ func New() *Account {
 // Other clients use most of its quotas. Requests have latency, so use virtual time.
 func Large() *Account {
 	a := New()
-	a.Latency, a.Quota = 100*time.Millisecond, map[string]int{"lambda": 3, "events": 10, "scheduler": 10}
+	a.Latency = 100 * time.Millisecond
+	a.Quota = map[string]int{"lambda": 3, "events": 10, "scheduler": 10}
 	for i := range 2000 {
 		name := fmt.Sprintf("f%04d", i)
-		if a.Function(name); i%10 == 0 {
+		a.Function(name)
+		if i%10 == 0 {
 			a.Adopted(name)
 		}
 		switch i % 20 {

@@ -26,8 +26,10 @@ func (a *Account) getMetricData(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, at := range a.Metrics[string(namespace+" "+name)] {
-		if at = at.Truncate(time.Minute); !at.Before(from) && at.Before(to) {
-			times, values = append(times, &cbor.Tag{ID: 1, Value: cbor.Float64(at.Unix())}), append(values, cbor.Float64(1))
+		at = at.Truncate(time.Minute)
+		if !at.Before(from) && at.Before(to) {
+			times = append(times, &cbor.Tag{ID: 1, Value: cbor.Float64(at.Unix())})
+			values = append(values, cbor.Float64(1))
 		}
 	}
 	w.Header().Set("Smithy-Protocol", "rpc-v2-cbor")

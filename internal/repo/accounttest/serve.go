@@ -35,7 +35,8 @@ func (a *Account) Config() aws.Config {
 // Bus returns a client for a separate account, whose named bus passes each event to rule.
 func Bus(name string, rule func(event []byte)) *eventbridge.Client {
 	a := New()
-	a.Cloud.Rule, a.Cloud.Manifest = rule, func() manifest.Manifest { return manifest.Manifest{Bus: name} }
+	a.Cloud.Rule = rule
+	a.Cloud.Manifest = func() manifest.Manifest { return manifest.Manifest{Bus: name} }
 	return eventbridge.New(eventbridge.Options{Region: "us-east-1", BaseEndpoint: aws.String("http://127.0.0.1"), HTTPClient: a})
 }
 
@@ -113,7 +114,8 @@ func (a *Account) drifted() manifest.Manifest {
 func (a *Account) admit(w http.ResponseWriter, r *http.Request, service, operation string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	quota, second := a.Quota[service], fmt.Sprint(service, time.Now().Unix())
+	quota := a.Quota[service]
+	second := fmt.Sprint(service, time.Now().Unix())
 	if service != "" {
 		a.Calls[operation]++
 	}

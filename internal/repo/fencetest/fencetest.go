@@ -35,7 +35,8 @@ type Ledger struct {
 func (l *Ledger) Begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.open++; l.open > 1 {
+	l.open++
+	if l.open > 1 {
 		l.Violations = append(l.Violations, fmt.Sprintf("%d concurrent effects", l.open))
 	}
 }

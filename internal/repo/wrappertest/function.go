@@ -54,7 +54,10 @@ func New(tb testing.TB, config lambda.Function) *Function {
 	})
 	env := map[string]string{"SOLOTICK_LOCK_TABLE": Table, "AWS_ENDPOINT_URL_EVENTBRIDGE": "http://127.0.0.1:0"} // no event may reach AWS
 	maps.Copy(env, config.Env)
-	config.Name, config.Env, config.EnvFor, config.Retries = "function", env, f.endpoint, 2
+	config.Name = "function"
+	config.Env = env
+	config.EnvFor = f.endpoint
+	config.Retries = 2
 	if err := f.Service.Create(config); err != nil {
 		tb.Fatal(err)
 	}

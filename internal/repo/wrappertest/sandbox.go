@@ -19,7 +19,8 @@ func NewSandboxed(tb testing.TB, config lambda.Function) *Function {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	config.Bootstrap, config.Args = self, append([]string{sandboxArgument, config.Bootstrap}, config.Args...)
+	config.Args = append([]string{sandboxArgument, config.Bootstrap}, config.Args...)
+	config.Bootstrap = self
 	return New(tb, config)
 }
 

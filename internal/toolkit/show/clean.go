@@ -56,7 +56,8 @@ func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest fu
 			return err
 		}
 		before := ",\n    "
-		if n++; n == 1 {
+		n++
+		if n == 1 {
 			before = fmt.Sprintf("{\n  %q: [\n    ", name)
 		}
 		if _, err := out.WriteString(before + CleanJSON(raw)); err != nil {

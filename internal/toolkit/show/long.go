@@ -88,7 +88,8 @@ func (w Wording) Rerun(s control.State, now time.Time) (text string, flags []str
 	}
 	state := "is running"
 	if health.Holder(s, now) != phase.Live || !health.LastRun(s).Tick.Equal(r.Tick) {
-		state, flags = "is unfinished", append([]string{"--tick", r.Tick.UTC().Format(time.RFC3339Nano)}, RerunFlags(r.ID)...)
+		state = "is unfinished"
+		flags = append([]string{"--tick", r.Tick.UTC().Format(time.RFC3339Nano)}, RerunFlags(r.ID)...)
 	}
 	if r.Cursor != "" {
 		state += " at cursor " + Quote(r.Cursor)

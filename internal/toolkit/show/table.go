@@ -50,8 +50,12 @@ func LongTable[T any](s Screen, head []string, list iter.Seq2[T, error], row fun
 		n++
 		if t != nil {
 			t.row(row(element))
-		} else if first = append(first, row(element)); len(first) == measuredRows {
-			t, first = s.print(head, first), nil
+			continue
+		}
+		first = append(first, row(element))
+		if len(first) == measuredRows {
+			t = s.print(head, first)
+			first = nil
 		}
 	}
 	if len(first) > 0 {
@@ -219,7 +223,8 @@ func words(text string) (all []string) {
 		case '`':
 			i += strings.IndexByte(text[i+1:], '`') + 1
 		case ' ':
-			all, start = append(all, text[start:i]), i+1
+			all = append(all, text[start:i])
+			start = i + 1
 		}
 	}
 	return append(all, text[start:])

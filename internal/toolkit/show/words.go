@@ -35,7 +35,8 @@ func Moment(t time.Time, zone *time.Location) string {
 	}
 	const day = "2006-01-02 "
 	first, second := t.In(zone), t.In(secondZone)
-	text, other := first.Format(day+clock), second.Format(day+clock)
+	text := first.Format(day + clock)
+	other := second.Format(day + clock)
 	if text == other {
 		return text + " " + zoneName(first)
 	}

@@ -20,7 +20,8 @@ func CheckYAMLAliases(document *yaml.Node) error {
 	visit = func(n *yaml.Node) error {
 		before := total
 		total += nodeSize + len(n.Tag) + len(n.Value) + sizes[n.Alias]
-		if aliased += sizes[n.Alias]; aliased > maxAliased {
+		aliased += sizes[n.Alias]
+		if aliased > maxAliased {
 			return fmt.Errorf("line %d: aliases such as *%s expand to more than the limit of %d MiB", n.Line, n.Value, maxAliased>>20)
 		}
 		for _, child := range n.Content {

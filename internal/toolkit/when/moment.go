@@ -170,7 +170,8 @@ func (m *moment) setDate() error {
 	case m.month == 0 || len(m.numbers) != 2 || m.days != nil || m.relative != nil:
 		return errors.New("a date needs one day, month and year, such as 17 Dec 2026")
 	}
-	day, year := min(m.numbers[0], m.numbers[1]), max(m.numbers[0], m.numbers[1])
+	day := min(m.numbers[0], m.numbers[1])
+	year := max(m.numbers[0], m.numbers[1])
 	d := time.Date(year, m.month, day, 0, 0, 0, 0, time.UTC)
 	if d.Day() != day || year < 1000 {
 		return errNoSuchDay

@@ -20,7 +20,8 @@ const SpanSeparator = ".."
 // Span is like [Range] for one argument of the form FIRST..LAST. It requires both ends.
 func Span(text string, zone *time.Location, now time.Time) (first, last time.Time, err error) {
 	from, to, _ := strings.Cut(text, SpanSeparator)
-	from, to = strings.TrimSpace(from), strings.TrimSpace(to)
+	from = strings.TrimSpace(from)
+	to = strings.TrimSpace(to)
 	if from == "" || to == "" || strings.HasPrefix(to, ".") {
 		return first, last, fmt.Errorf("invalid range %s: must be FIRST..LAST, such as 02:00..05:00", show.Quote(text))
 	}

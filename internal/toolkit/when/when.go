@@ -203,7 +203,8 @@ func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
 		m.zones = second.zones
 	}
 	if second.days == nil {
-		second.days, second.relative = m.days, m.relative
+		second.days = m.days
+		second.relative = m.relative
 	}
 	if second.clock == nil { // The parentheses contain only a zone.
 		second.clock = m.clock
@@ -258,7 +259,8 @@ func ParseDuration(text string) (time.Duration, error) {
 		return d, nil
 	}
 	rest, negative := strings.CutPrefix(strings.TrimSpace(text), "-")
-	if rest = strings.TrimSpace(rest); rest == "" {
+	rest = strings.TrimSpace(rest)
+	if rest == "" {
 		return 0, invalidDuration(text, rest)
 	}
 	total := time.Duration(0)
@@ -275,7 +277,8 @@ func ParseDuration(text string) (time.Duration, error) {
 		if err != nil {
 			n = 1 // "an hour"
 		}
-		if n *= float64(unit); n >= float64(math.MaxInt64-total) {
+		n *= float64(unit)
+		if n >= float64(math.MaxInt64-total) {
 			return 0, fmt.Errorf("invalid duration %s: must be at most 292 years", show.Quote(text))
 		}
 		total += time.Duration(n)

@@ -96,14 +96,21 @@ func (b *Board) Since(revision int64) View {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	v := b.view
-	v.Name, v.Now, v.Runs, v.Lines, v.Environments = b.Name, ms(time.Now()), []Run{}, []Line{}, []Environment{}
+	v.Name = b.Name
+	v.Now = ms(time.Now())
+	v.Runs = []Run{}
+	v.Lines = []Line{}
+	v.Environments = []Environment{}
 	most := 0
 	for _, j := range b.jobs {
 		shown := *j
-		shown.ticks, shown.Ticks, shown.Health = nil, b.recentTicks(j), j.health()
+		shown.ticks = nil
+		shown.Ticks = b.recentTicks(j)
+		shown.Health = j.health()
 		v.Jobs = append(v.Jobs, shown)
 		if j.commits > most && j.spec.Partitions == 0 { // the tour needs a job with a single lock
-			most, v.TourJob = j.commits, j.Name
+			most = j.commits
+			v.TourJob = j.Name
 		}
 	}
 	for _, p := range b.processes {
@@ -172,17 +179,26 @@ func (b *Board) SetJobs(jobs []project.Function) {
 				j = former[i]
 				former = slices.Delete(former, i, i+1)
 			}
-			j.About, j.Language = f.About, ""
+			j.About = f.About
+			j.Language = ""
 			if f.Runtime != nil {
 				j.Language = f.Runtime.Language
 			}
-			j.Schedule, j.TimeZone, j.Lease = spec.Schedule, spec.TimeZone, spec.WithDefaults().Lease.Milliseconds()
+			j.Schedule = spec.Schedule
+			j.TimeZone = spec.TimeZone
+			j.Lease = spec.WithDefaults().Lease.Milliseconds()
 			j.After = strings.Join(spec.Upstream(), " and ")
-			j.InactiveReason, j.removed, j.spec, j.catchesUp = "", false, spec, f.Adopted() == nil
+			j.InactiveReason = ""
+			j.removed = false
+			j.spec = spec
+			j.catchesUp = f.Adopted() == nil
 			b.jobs = append(b.jobs, j)
 		}
 		for _, j := range former {
-			j.About, j.Schedule, j.Next, j.removed = "removed; the run in progress continues", "", 0, true
+			j.About = "removed; the run in progress continues"
+			j.Schedule = ""
+			j.Next = 0
+			j.removed = true
 			b.jobs = append(b.jobs, j)
 			b.dropIfRemoved(j)
 		}

@@ -16,7 +16,9 @@ func (b *Board) SetLock(s control.State) {
 		if j == nil || s.Token < j.Token { // ignore a stale read
 			return
 		}
-		j.Token, j.Done, j.Cursor = s.Token, ms(s.Tick), s.Cursor
+		j.Token = s.Token
+		j.Done = ms(s.Tick)
+		j.Cursor = s.Cursor
 		j.gap = *cmp.Or(s.Gap, &control.Gap{})
 		b.assess(j, s, time.Now())
 		b.noteWait(s)
@@ -62,7 +64,8 @@ func (b *Board) setAcquired(r *Run, token int64, at time.Time) {
 		return
 	}
 	b.touch(r)
-	r.Acquired, r.Token = ms(at), token
+	r.Acquired = ms(at)
+	r.Token = token
 	if j := b.job(r.Job); j != nil && r.Partition == nil {
 		j.Token = max(j.Token, token)
 	}
@@ -76,9 +79,11 @@ func (b *Board) ObserveRequest(c endpoint.Call) {
 		if p == nil {
 			return
 		}
-		run, j := b.lastRun(func(r *Run) bool { return r.Environment == p.ID && r.Began <= ms(c.Sent) }), b.job(p.Job)
+		run := b.lastRun(func(r *Run) bool { return r.Environment == p.ID && r.Began <= ms(c.Sent) })
+		j := b.job(p.Job)
+		writesNoData := len(c.Writes) == 0 && !c.Stale
 		switch {
-		case run == nil || len(c.Writes) == 0 && !c.Stale:
+		case run == nil || writesNoData:
 		case c.ErrorCode == "":
 			b.addWrite(p, run, c)
 		// A transaction can also fail by racing with its own holder's renewal. Count the write as

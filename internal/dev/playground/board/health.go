@@ -42,13 +42,16 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 	// Local ticks do not fire while the playground is closed, so none is late until the observer has
 	// recorded when this session started.
 	if spec := &m.Job.Spec; m.Watched.Rhythm == "" {
-		if spec.ExpectedInterval = 0; spec.After == "" {
+		spec.ExpectedInterval = 0
+		if spec.After == "" {
 			spec.Schedule = ""
 		}
 	}
 	j.report = m.Evidence.AddTo(health.Assess(m.Job, s, m.Watched, m.Delivered, now))
 	r := j.report.WithUpstream(b.report, now)
-	j.Paused, j.Chain, j.Waiting = nil, chainOf(r, now), ""
+	j.Paused = nil
+	j.Chain = chainOf(r, now)
+	j.Waiting = ""
 	if r.Waiting != nil {
 		j.Waiting = "The next tick " + r.Waiting.Text
 	}
@@ -56,9 +59,13 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 		j.Paused = &Paused{By: s.Paused.By, Why: s.Paused.Why, At: ms(s.Paused.At)}
 	}
 	if b.findProcess(func(p *process) bool { return p.Job == j.Name && p.DebuggerPaused }) != nil {
-		r.Overdue, r.Cause, r.Failure = time.Time{}, "", "" // a debugger pause looks like a crash
+		// A debugger pause looks like a crash.
+		r.Overdue = time.Time{}
+		r.Cause = ""
+		r.Failure = ""
 	}
-	j.Problem, j.shown = cmp.Or(r.Cause, r.Failure), r
+	j.Problem = cmp.Or(r.Cause, r.Failure)
+	j.shown = r
 	j.unfinished = r.Unfinished().Entries
 }
 
@@ -78,20 +85,27 @@ func (j *Job) health() Health {
 	r := j.shown
 	r.Failure = cmp.Or(r.Failure, j.unrecorded)
 	level := r.Level()
-	h := Health{Badge: Badge{"other", "○", level.String()}, Rank: int(level)}
+	h := Health{Badge: Badge{Kind: "other", Symbol: "○", Text: level.String()}, Rank: int(level)}
 	switch {
 	case level <= health.Failing:
-		h.Kind, h.Symbol, h.Why = "failed", "✕", cmp.Or(r.Cause, r.Failure)
+		h.Kind = "failed"
+		h.Symbol = "✕"
+		h.Why = cmp.Or(r.Cause, r.Failure)
 	case level.Unhealthy():
-		h.Kind, h.Symbol, h.Why = "warning", "!", lacks(r)
+		h.Kind = "warning"
+		h.Symbol = "!"
+		h.Why = lacks(r)
 	case level == health.Retrying:
-		h.Kind, h.Symbol = "warning", "↻"
+		h.Kind = "warning"
+		h.Symbol = "↻"
 	case level == health.Stopped:
-		h.Symbol, h.Why = "■", statusOf(r)
+		h.Symbol = "■"
+		h.Why = statusOf(r)
 	case level == health.Paused:
 		h.Symbol = "Ⅱ"
 	case level == health.Healthy:
-		h.Kind, h.Symbol = "done", "✓"
+		h.Kind = "done"
+		h.Symbol = "✓"
 	}
 	return h
 }

@@ -41,7 +41,9 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 		}
 		if run := b.runOf(e); run != nil {
 			of = *run
-			of.Spans, of.Marks = nil, nil // the board keeps modifying these slices
+			// The board keeps modifying these slices.
+			of.Spans = nil
+			of.Marks = nil
 		}
 	})
 	return of
@@ -91,7 +93,9 @@ func (b *Board) observeProcess(p *process, e lambda.Event) {
 	case lambda.EventInitFailed:
 		addLine("trouble", "the process did not start: "+e.Reason)
 	case lambda.EventExited:
-		p.Exited, p.Busy, p.Frozen = ms(e.Time), false, false
+		p.Exited = ms(e.Time)
+		p.Busy = false
+		p.Frozen = false
 	default: // not shown
 	}
 }
@@ -121,7 +125,9 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 		b.beginRun(p, e)
 	}
 	b.touch(p.run)
-	p.run.Invoked, p.run.Delivered, p.run.details.event = ms(e.Time), e.Time, e.Payload
+	p.run.Invoked = ms(e.Time)
+	p.run.Delivered = e.Time
+	p.run.details.event = e.Payload
 	if j := b.job(p.Job); j != nil && j.Holder != nil && j.Holder.Label == p.logStream && j.Holder.Since >= p.run.Invoked {
 		holder := *j.Holder // the process was seen holding the lock before its invocation was reported
 		holder.Environment = p.ID
@@ -136,7 +142,8 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	if err != nil {
 		return // the function reports the invalid event
 	}
-	p.run.Tick, p.run.forced = ms(tick.Time), tick.Force
+	p.run.Tick = ms(tick.Time)
+	p.run.forced = tick.Force
 	verb, what := "delivered", "an event without a tick"
 	if e.Attempt > 1 {
 		verb = "Lambda retried"
@@ -154,7 +161,8 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 		verb = "continuing"
 	}
 	if tick.Partitioned {
-		p.run.Partition, what = &tick.Partition, fmt.Sprintf("partition %d of %s", tick.Partition, what)
+		p.run.Partition = &tick.Partition
+		what = fmt.Sprintf("partition %d of %s", tick.Partition, what)
 	}
 	b.addLine(e.Time, p.Job, p.ID, "", verb+": "+what)
 }
@@ -182,17 +190,21 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 // setResult records the result that a run logged.
 func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	b.touch(r)
-	r.Result, r.Since = result, ms(result.Since)
+	r.Result = result
+	r.Since = ms(result.Since)
 	if r.Tick == 0 { // the input was not a solotick tick event, so use the tick that the run logged
 		r.Tick = ms(result.Tick)
 	}
 	setOutcome(r, string(result.Outcome), b.explain(result))
 	if result.Outcome == singleton.Continued && !r.waitUntil.IsZero() {
-		r.Badge.Text, r.Why = "asked to wait", "Its handler asked to wait until "+clock(ms(r.waitUntil))+"."
+		r.Badge.Text = "asked to wait"
+		r.Why = "Its handler asked to wait until " + clock(ms(r.waitUntil)) + "."
 	}
 	b.markYield(r)
-	if r.Partition = cmp.Or(result.Partition, r.Partition); r.Partition != nil && result.PartitionDone {
-		r.Badge.Symbol, r.Badge.Text = "✓", fmt.Sprintf("partition %d done", *r.Partition)
+	r.Partition = cmp.Or(result.Partition, r.Partition)
+	if r.Partition != nil && result.PartitionDone {
+		r.Badge.Symbol = "✓"
+		r.Badge.Text = fmt.Sprintf("partition %d done", *r.Partition)
 	}
 	if result.Token != 0 { // a short run may have ended before its lock was read
 		b.setAcquired(r, result.Token, at.Add(-time.Duration(result.WorkedMS)*time.Millisecond))
@@ -223,7 +235,8 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	for _, kind := range []string{"frozen", "cut", "debugged"} {
 		b.endSpan(r, kind, e.Time)
 	}
-	p.run, p.Busy = nil, false
+	p.run = nil
+	p.Busy = false
 	b.view.Counts.Runs++
 	if j := b.job(p.Job); j != nil {
 		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Badge: r.Badge}

@@ -55,7 +55,7 @@ func chainOf(r health.Report, now time.Time) *Chain {
 		Deadline: ms(c.Deadline), StoppedBy: c.StoppedBy,
 	}
 	for _, p := range s.Partitions {
-		view.Partitions = append(view.Partitions, Partition{p.Status, show.Partition(p, now)})
+		view.Partitions = append(view.Partitions, Partition{Status: p.Status, Text: show.Partition(p, now)})
 	}
 	if view.Partitions != nil {
 		view.Summary = s.PartitionSummary()
@@ -105,9 +105,11 @@ func (b *Board) hasNewerToken(r *Run, j *Job) bool {
 // held.
 func (b *Board) markYield(r *Run) {
 	j, result := b.job(r.Job), r.Result
-	if j == nil || j.spec.FinishWithin > 0 || j.Cursor == "" || result.Outcome != singleton.OutOfTime || result.Forced || result.Tick.IsZero() {
+	isOtherResult := result.Outcome != singleton.OutOfTime || result.Forced || result.Tick.IsZero()
+	if j == nil || j.spec.FinishWithin > 0 || j.Cursor == "" || isOtherResult {
 		return
 	}
-	r.Yielded, r.Badge = true, Badge{"other", "»", "yielded"}
+	r.Yielded = true
+	r.Badge = Badge{Kind: "other", Symbol: "»", Text: "yielded"}
 	r.Why = "Set FinishWithin to resume the work immediately. Without that setting, Lambda counts the unfinished run as an error, and the work waits for a retry or the next tick."
 }

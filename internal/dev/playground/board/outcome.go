@@ -62,24 +62,26 @@ func badgeOf(outcome string) Badge {
 	text := strings.ReplaceAll(outcome, "_", " ")
 	switch o := singleton.Outcome(outcome); {
 	case o == singleton.Completed, outcome == Returned:
-		return Badge{"done", "✓", "done"}
+		return Badge{Kind: "done", Symbol: "✓", Text: "done"}
 	case o.Err(), outcome == Killed, outcome == TimedOut, outcome == Exited, outcome == NotStarted:
-		return Badge{"failed", "✕", text}
+		return Badge{Kind: "failed", Symbol: "✕", Text: text}
 	case o == singleton.Continued:
-		return Badge{"other", "»", text}
+		return Badge{Kind: "other", Symbol: "»", Text: text}
 	case o == singleton.Skipped, o == singleton.Queued:
-		return Badge{"other", "→", text}
+		return Badge{Kind: "other", Symbol: "→", Text: text}
 	case o == singleton.Duplicate, o == singleton.Superseded:
-		return Badge{"other", "=", text}
+		return Badge{Kind: "other", Symbol: "=", Text: text}
 	case o == singleton.Paused:
-		return Badge{"other", "Ⅱ", text}
+		return Badge{Kind: "other", Symbol: "Ⅱ", Text: text}
 	default:
-		return Badge{"other", "!", text}
+		return Badge{Kind: "other", Symbol: "!", Text: text}
 	}
 }
 
 func setOutcome(r *Run, outcome, why string) {
-	r.Outcome, r.Why, r.Badge = outcome, why, badgeOf(outcome)
+	r.Outcome = outcome
+	r.Why = why
+	r.Badge = badgeOf(outcome)
 }
 
 // Done reports whether the run succeeded.
@@ -152,7 +154,8 @@ var plainTypes = []string{"errorString", "wrapError", "wrapErrors", "joinError",
 func failureOf(logged *logline.Result, reported *lambda.Result) *Failure {
 	f := Failure{}
 	if logged != nil {
-		f.Message, f.Stack = logged.Error, trimPanic(logged.Stack)
+		f.Message = logged.Error
+		f.Stack = trimPanic(logged.Stack)
 	}
 	if reported != nil && reported.FunctionError != "" {
 		var report struct {

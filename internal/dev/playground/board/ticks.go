@@ -40,7 +40,8 @@ func (b *Board) AddPastRun(r events.RunEnded) {
 func tickOf(r *Run) Tick {
 	t := Tick{Time: r.Tick, Simulated: r.Simulated, Badge: badgeOf(r.Outcome), Why: r.Why, Run: r.Name, forced: r.forced}
 	if r.Result != nil {
-		t.Time, t.forced = cmp.Or(ms(r.Result.RunsTick), r.Tick), r.Result.Forced
+		t.Time = cmp.Or(ms(r.Result.RunsTick), r.Tick)
+		t.forced = r.Result.Forced
 	}
 	return t
 }
@@ -53,7 +54,8 @@ func (j *Job) recordTick(t Tick, outcome string) {
 	}
 	if i := slices.IndexFunc(j.ticks, t.same); i >= 0 {
 		declined := []singleton.Outcome{singleton.Duplicate, singleton.Superseded, singleton.Skipped, singleton.Queued, singleton.Paused}
-		if slices.Contains(declined, singleton.Outcome(outcome)) || j.ticks[i].Badge.Kind == "done" && !t.forced && !t.Simulated {
+		staysDone := j.ticks[i].Badge.Kind == "done" && !t.forced && !t.Simulated
+		if slices.Contains(declined, singleton.Outcome(outcome)) || staysDone {
 			return // the run did not change the tick's state
 		}
 		j.ticks = slices.Delete(j.ticks, i, i+1)
@@ -85,7 +87,8 @@ func (b *Board) recentTicks(j *Job) []Tick {
 	for _, p := range b.processes {
 		if r := p.run; p.Job == j.Name && r != nil && r.Tick != 0 && r.Acquired != 0 {
 			running := tickOf(r)
-			running.Badge, running.Why = Badge{Symbol: "●", Text: "running"}, ""
+			running.Badge = Badge{Symbol: "●", Text: "running"}
+			running.Why = ""
 			i := indexOf(running)
 			ticks[i] = running
 		}
@@ -103,19 +106,25 @@ func (j *Job) withLockState(t Tick) Tick {
 		t.Badge.Text = "rerun"
 	case t.Badge.Kind == "done":
 	case j.Chain != nil && j.Chain.Tick == t.Time:
-		t.Badge = Badge{"other", "»", j.Chain.Status}
+		t.Badge = Badge{Kind: "other", Symbol: "»", Text: j.Chain.Status}
 		if j.Problem != "" {
-			t.Badge.Kind, t.Badge.Symbol, t.Why = "failed", "✕", j.Problem
+			t.Badge.Kind = "failed"
+			t.Badge.Symbol = "✕"
+			t.Why = j.Problem
 		}
 	case t.forced, t.Time > j.Done:
 	case listed >= 0 && j.unfinished[listed].Kind == health.KindGap:
-		t.Badge, t.Why = Badge{Kind: "other", Symbol: "!", Text: "gap"}, j.unfinished[listed].Text()+"."
+		t.Badge = Badge{Kind: "other", Symbol: "!", Text: "gap"}
+		t.Why = j.unfinished[listed].Text() + "."
 	case ms(j.gap.From) < t.Time && t.Time <= ms(j.gap.To):
-		t.Badge, t.Why = Badge{"other", "!", "gap"}, "No run covers this tick."
+		t.Badge = Badge{Kind: "other", Symbol: "!", Text: "gap"}
+		t.Why = "No run covers this tick."
 	case t.Time == j.Done:
-		t.Badge, t.Why = badgeOf(string(singleton.Completed)), ""
+		t.Badge = badgeOf(string(singleton.Completed))
+		t.Why = ""
 	case j.catchesUp && listed < 0:
-		t.Badge, t.Why = Badge{"other", "=", "covered"}, "A later tick covered its interval."
+		t.Badge = Badge{Kind: "other", Symbol: "=", Text: "covered"}
+		t.Why = "A later tick covered its interval."
 	}
 	return t
 }

@@ -149,7 +149,8 @@ type Run struct {
 
 // clone returns a copy that later updates do not affect.
 func (r Run) clone() Run {
-	r.Spans, r.Marks = slices.Clone(r.Spans), slices.Clone(r.Marks)
+	r.Spans = slices.Clone(r.Spans)
+	r.Marks = slices.Clone(r.Marks)
 	return r
 }
 

@@ -133,8 +133,12 @@ func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 		return nil, err
 	}
 	out := r.Clone(r.Context())
-	out.RequestURI, out.Host, out.URL.Scheme, out.URL.Host = "", address.Host, address.Scheme, address.Host
-	out.Body, out.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	out.RequestURI = ""
+	out.Host = address.Host
+	out.URL.Scheme = address.Scheme
+	out.URL.Host = address.Host
+	out.Body = io.NopCloser(bytes.NewReader(body))
+	out.ContentLength = int64(len(body))
 	for _, name := range []string{"Authorization", "X-Amz-Date", "X-Amz-Security-Token", "Connection", "Content-Length"} {
 		out.Header.Del(name)
 	}

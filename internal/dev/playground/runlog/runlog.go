@@ -41,10 +41,12 @@ func (l *Log) Add(at time.Time, text string, truncated bool) {
 	l.count++
 	line := Line{Number: l.count, Time: at, Text: text, Truncated: truncated}
 	if len(l.last) == 0 && len(l.first) < firstLines && l.firstBytes+len(text) <= firstBytes {
-		l.first, l.firstBytes = append(l.first, line), l.firstBytes+len(text)
+		l.first = append(l.first, line)
+		l.firstBytes += len(text)
 		return
 	}
-	l.last, l.lastBytes = append(l.last, line), l.lastBytes+len(text)
+	l.last = append(l.last, line)
+	l.lastBytes += len(text)
 	for len(l.last) > lastLines || l.lastBytes > lastBytes {
 		l.lastBytes -= len(l.last[0].Text)
 		l.last[0] = Line{} // frees its text
@@ -66,7 +68,8 @@ func (l *Log) After(number int) (lines []Line, from, to int) {
 		}
 	}
 	from = len(l.first) + 1
-	if to = from; len(l.last) > 0 {
+	to = from
+	if len(l.last) > 0 {
 		to = l.last[0].Number
 	}
 	return lines, from, to
@@ -110,7 +113,8 @@ func (f *Files) Write(function, run string, at time.Time, text string) error {
 // of bytes would exceed the size limit.
 func (f *Files) file(function string, room int64) (file *os.File, err error) {
 	path := f.Path(function)
-	if file = f.open[function]; file == nil {
+	file = f.open[function]
+	if file == nil {
 		if file, err = os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600); err != nil {
 			return nil, err
 		}

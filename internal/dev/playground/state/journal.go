@@ -79,7 +79,9 @@ func (j *journal) begin(header []byte, entries iter.Seq[[]byte], onError func(er
 		return err
 	}
 	j.writing.Lock()
-	j.size, j.firstSize, j.onError = info.Size(), info.Size(), func(error) {} // an error from the flush below is returned, not passed to onError
+	j.size = info.Size()
+	j.firstSize = info.Size()
+	j.onError = func(error) {} // an error from the flush below is returned, not passed to onError
 	j.flush()
 	err = j.err
 	j.onError = onError

@@ -181,7 +181,8 @@ func (s *Store) readHeader(line []byte) error {
 	if h.Tables == nil {
 		h.Tables = map[string]Table{}
 	}
-	s.Header, s.Loaded = h, true
+	s.Header = h
+	s.Loaded = true
 	return nil
 }
 

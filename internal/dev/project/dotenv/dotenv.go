@@ -91,7 +91,8 @@ func (p *parser) quoted(text string) (value, rest string, err error) {
 		return "", "", fmt.Errorf("missing closing quote %c", quote)
 	}
 	trailing, rest, _ := strings.Cut(text[end+1:], "\n")
-	if trailing = strings.TrimSpace(trailing); trailing != "" && trailing[0] != '#' {
+	trailing = strings.TrimSpace(trailing)
+	if trailing != "" && trailing[0] != '#' {
 		return "", "", fmt.Errorf("unexpected text after the closing quote; escape a literal quote as \\%c", quote)
 	}
 	value = text[1:end]
@@ -142,7 +143,8 @@ func (p *parser) expand(value string, quoted bool) (expanded string, err error) 
 
 // count adds a reference's value to the total, and checks the limit.
 func (p *parser) count(value string) error {
-	if p.expanded += len(value); p.expanded > maxExpanded {
+	p.expanded += len(value)
+	if p.expanded > maxExpanded {
 		return fmt.Errorf("references expand to more than the limit of %d MiB", maxExpanded>>20)
 	}
 	return nil
@@ -157,7 +159,9 @@ func (p *parser) reference(text string) (string, error) {
 	if parts == nil {
 		return "", fmt.Errorf("expected ${NAME} or ${NAME:-DEFAULT}; use a literal value, or %s", quoteHint)
 	}
-	name, operator, fallback := parts[1], parts[2], parts[3]
+	name := parts[1]
+	operator := parts[2]
+	fallback := parts[3]
 	value, is := p.set[name]
 	if !is {
 		value, is = p.lookup(name)

@@ -85,8 +85,10 @@ func (b block) refersTo(other block) bool {
 
 // isScheduled reports whether the block is a schedule or the target of a scheduled rule.
 func (b block) isScheduled(blocks []block) bool {
-	return b.kind == "aws_scheduler_schedule" || b.kind == "aws_cloudwatch_event_target" &&
-		slices.ContainsFunc(blocks, func(rule block) bool { return b.refersTo(rule) && strings.Contains(rule.body, "schedule_expression") })
+	isSchedule := b.kind == "aws_scheduler_schedule"
+	isTarget := b.kind == "aws_cloudwatch_event_target"
+	isItsScheduledRule := func(rule block) bool { return b.refersTo(rule) && strings.Contains(rule.body, "schedule_expression") }
+	return isSchedule || (isTarget && slices.ContainsFunc(blocks, isItsScheduledRule))
 }
 
 func (b block) codeDir(blocks []block) string {

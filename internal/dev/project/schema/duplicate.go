@@ -45,7 +45,8 @@ func dropJSONDuplicates(text []byte) (_ []byte, notes []string) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var value any
-	if notes = jsonDuplicates(d); notes == nil || decode(text, &value) != nil {
+	notes = jsonDuplicates(d)
+	if notes == nil || decode(text, &value) != nil {
 		return text, nil
 	}
 	return encode(value), notes

@@ -152,7 +152,8 @@ func (r *itemReader) add(table string, o object) error {
 		return fmt.Errorf("items %d and %d of table %s have the same key: remove one", other, number, table)
 	}
 	r.keys[id] = number
-	r.items[table], r.found = append(r.items[table], encode(o)), true
+	r.items[table] = append(r.items[table], encode(o))
+	r.found = true
 	return nil
 }
 

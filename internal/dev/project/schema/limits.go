@@ -29,7 +29,8 @@ type budget struct {
 
 // spend counts bytes toward maxExpansion, and reports whether evaluation may continue.
 func (b *budget) spend(bytes int) bool {
-	if b.spent += bytes; b.spent > maxExpansion {
+	b.spent += bytes
+	if b.spent > maxExpansion {
 		b.err = cmp.Or(b.err, errExpansionLimit)
 	}
 	return b.err == nil

@@ -70,7 +70,8 @@ func (t template) simplify(value any) any {
 	case []any:
 		list := []any{}
 		for _, item := range value {
-			if item = t.simplify(item); item != nil {
+			item = t.simplify(item)
+			if item != nil {
 				list = append(list, item)
 			}
 		}
@@ -78,7 +79,8 @@ func (t template) simplify(value any) any {
 	case map[string]any:
 		fields := map[string]any{}
 		for name, field := range value {
-			if field = t.simplify(field); field != nil {
+			field = t.simplify(field)
+			if field != nil {
 				fields[name] = field
 			}
 		}
@@ -133,7 +135,8 @@ type evaluation struct {
 const maxConditions = 1000
 
 func (e *evaluation) err() error {
-	if e.unresolved.Expression == "" && e.unresolved.References == nil || e.budget.err != nil {
+	resolved := e.unresolved.Expression == "" && e.unresolved.References == nil
+	if resolved || e.budget.err != nil {
 		return e.budget.err
 	}
 	return &e.unresolved
@@ -216,9 +219,11 @@ func (e *evaluation) join(separator string, items []any) string {
 	var parts []string
 	length := -len(separator)
 	for _, item := range items {
-		if item = e.value(item); item != nil {
+		item = e.value(item)
+		if item != nil {
 			part := e.format(item)
-			if length += len(separator) + len(part); !e.budget.allowsText(length) {
+			length += len(separator) + len(part)
+			if !e.budget.allowsText(length) {
 				return ""
 			}
 			parts = append(parts, part)
@@ -244,7 +249,8 @@ func (e *evaluation) substitute(text string, variables map[string]any) string {
 		if !ok {
 			value = e.text(map[string]any{"Ref": name})
 		}
-		if inserted += len(value); !e.budget.allowsText(inserted) {
+		inserted += len(value)
+		if !e.budget.allowsText(inserted) {
 			return ""
 		}
 		return value

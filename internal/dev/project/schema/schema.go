@@ -45,7 +45,8 @@ func ReadWith(text []byte, parameters map[string]string) (Schema, error) {
 	base := template{overrides: parameters, budget: &budget{}}
 	if !isJSON(text) {
 		var err error
-		if text, s.Notes, err = fromYAML(text); err != nil {
+		text, s.Notes, err = fromYAML(text)
+		if err != nil {
 			return Schema{}, err
 		}
 	}
@@ -157,7 +158,8 @@ func (s *Schema) Add(other Schema) error {
 		}
 		s.Tables = append(s.Tables, t)
 	}
-	s.Skipped, s.References = append(s.Skipped, other.Skipped...), append(s.References, other.References...)
+	s.Skipped = append(s.Skipped, other.Skipped...)
+	s.References = append(s.References, other.References...)
 	if other.Variables != nil {
 		s.Variables = other.Variables
 	}

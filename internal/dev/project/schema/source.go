@@ -110,7 +110,8 @@ func (t template) job(id string, f function) (j Job, err error) {
 		if err != nil {
 			return j, err
 		}
-		if j.Spec, err = describe.ReadSpec(job.Spec{}, text); err != nil {
+		j.Spec, err = describe.ReadSpec(job.Spec{}, text)
+		if err != nil {
 			return j, err
 		}
 	}
@@ -122,10 +123,12 @@ func (t template) job(id string, f function) (j Job, err error) {
 	}
 	seconds, timeoutErr := t.number("Timeout", f.Timeout)
 	if limit := int(job.LongestTimeout / time.Second); seconds < 0 || seconds > limit { // the conversion could overflow
-		seconds, timeoutErr = 0, fmt.Errorf("invalid Timeout %d: must be between 1 and %d seconds", seconds, limit)
+		timeoutErr = fmt.Errorf("invalid Timeout %d: must be between 1 and %d seconds", seconds, limit)
+		seconds = 0
 	}
 	memory, memoryErr := t.number("MemorySize", f.MemorySize)
-	j.Timeout, j.MemoryMB = time.Duration(seconds)*time.Second, memory
+	j.Timeout = time.Duration(seconds) * time.Second
+	j.MemoryMB = memory
 	if f.Timeout == nil && f.source() != "" {
 		j.Timeout = unsetTimeout
 	}
@@ -146,7 +149,8 @@ func (t template) wrap(j *Job, id string, f function) {
 	w.Handler, errs[1] = t.property("Handler", f.Handler)
 	w.Inline, errs[2] = t.property("inline code", inline)
 	w.Fence, errs[3] = t.property("SOLOTICK_FENCE", f.Environment.Variables["SOLOTICK_FENCE"])
-	j.Wrapped, w.Err = w, errors.Join(errs[:]...)
+	j.Wrapped = w
+	w.Err = errors.Join(errs[:]...)
 	if _, err := t.property("Timeout", f.Timeout); err != nil {
 		j.Notes = append(j.Notes, fmt.Sprintf("the local timeout defaults to %s: %v", describe.FormatDuration(job.DefaultTimeout), err))
 	}
@@ -198,7 +202,8 @@ func (t template) untagged(r resource) bool {
 		}
 	}
 	text, err := t.text(value)
-	return value == nil || err == nil && text != installation.ContinueTagValue
+	hasOtherValue := err == nil && text != installation.ContinueTagValue
+	return value == nil || hasOtherValue
 }
 
 // adopt fills in j.Wrapped and j.Adoption for a function that is invoked by its existing rules
@@ -210,11 +215,15 @@ func (t template) adopt(j *Job, id string, f function, c *callers) {
 		ID: id, Triggers: c.triggers, Installed: variables[describe.WrapperVariable] == describe.WrapperPath, Variables: map[string]string{},
 		Source: f.source() != "" && !strings.HasPrefix(j.Wrapped.Runtime, "provided"),
 	}
-	a.OwnTable, a.Untagged = variables[trigger.TableVariable] != nil, t.untagged(t.Resources[id])
-	j.Adoption, a.Retries, a.EnvironmentSize = a, c.retries, t.environmentSize(variables)
+	a.OwnTable = variables[trigger.TableVariable] != nil
+	a.Untagged = t.untagged(t.Resources[id])
+	j.Adoption = a
+	a.Retries = c.retries
+	a.EnvironmentSize = t.environmentSize(variables)
 	for _, name := range []string{describe.Spec, trigger.InputsVariable} {
 		value, err := t.withJobNames().property(name, variables[name])
-		a.Variables[name], a.Err = value, errors.Join(a.Err, err)
+		a.Variables[name] = value
+		a.Err = errors.Join(a.Err, err)
 	}
 	for i := range a.Triggers {
 		a.Triggers[i].Off = cmp.Or(t.deployed(id), a.Triggers[i].Off)

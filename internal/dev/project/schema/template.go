@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -134,14 +136,15 @@ func (t template) schema() (Schema, error) {
 		if table.KeySchema == nil {
 			return Schema{}, fmt.Errorf("table %s has no KeySchema", id)
 		}
-		if err := s.Add(Schema{Tables: append(s.Tables[:0:0], table.input(names[id]))}); err != nil {
+		if err := s.Add(Schema{Tables: []dynamodb.CreateTableInput{table.input(names[id])}}); err != nil {
 			return Schema{}, err
 		}
 	}
 	s.Variables = commonVariables(functions, tables, names)
 	s.References = slices.Concat(slices.Sorted(maps.Keys(t.Parameters)), slices.Sorted(maps.Keys(t.Resources)))
 	t.fallback = func(id string) string { return names[id] }
-	if s.Jobs, s.Skipped, err = t.jobs(functions, schedules, func(value any) string { return tableOf(value, tables, names) }); err != nil {
+	s.Jobs, s.Skipped, err = t.jobs(functions, schedules, func(value any) string { return tableOf(value, tables, names) })
+	if err != nil {
 		return Schema{}, err
 	}
 	return s, nil
@@ -155,25 +158,30 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 		if err != nil {
 			return nil, nil, fmt.Errorf("function %s: %w", id, err)
 		}
-		byID[id], names[id] = j, cmp.Or(j.Spec.Name, jobName(f.Description, functionPrefix))
+		byID[id] = j
+		names[id] = cmp.Or(j.Spec.Name, jobName(f.Description, functionPrefix))
 	}
 	for _, scheduleID := range slices.Sorted(maps.Keys(schedules)) {
 		x := schedules[scheduleID]
 		id := cmp.Or(t.target(x.Target.Arn, functions), scheduleID) // the function may be in another stack
 		j := byID[id]
 		if name := cmp.Or(j.Spec.Name, jobName(x.Description, schedulePrefix), names[id]); name != "" {
-			j.Schedule, j.TimeZone = literal[string](x.ScheduleExpression), literal[string](x.ScheduleExpressionTimezone)
+			j.Schedule = literal[string](x.ScheduleExpression)
+			j.TimeZone = literal[string](x.ScheduleExpressionTimezone)
 			j.Event = ownFields(x.Target.Input)
 			if _, err := t.property("input", x.Target.Input); err != nil {
 				j.Notes = append(j.Notes, "receives only the tick: "+err.Error())
 			}
-			byID[id], names[id] = j, name
+			byID[id] = j
+			names[id] = name
 		}
 	}
 	callers, skipped := t.callers(functions)
 	jobs := map[string]Job{}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
-		j, f, name := byID[id], functions[id], names[id]
+		j := byID[id]
+		f := functions[id]
+		name := names[id]
 		if name == "" {
 			if callers[id].triggers == nil && t.hasAfter(f) {
 				callers[id].triggers = []Trigger{{Name: "after", Observer: true}}
@@ -336,7 +344,8 @@ func tableNames(tables map[string]table) map[string]string {
 	}
 	for id, t := range tables {
 		if name := names[id]; literal[string](t.TableName) == "" && (len(name) < shortest || uses[name] > 1) {
-			if names[id] = id; len(id) < shortest {
+			names[id] = id
+			if len(id) < shortest {
 				names[id] += "-table"
 			}
 		}

@@ -160,7 +160,8 @@ func (t template) trigger(trigger Trigger, schedule, target map[string]any) Trig
 	expression, expressionErr := t.property("schedule", first(schedule, "ScheduleExpression", "Schedule"))
 	zone, zoneErr := t.property("time zone", schedule["ScheduleExpressionTimezone"])
 	if zoneErr == nil {
-		trigger.Schedule, trigger.TimeZone = strings.TrimSpace(expression), zone
+		trigger.Schedule = strings.TrimSpace(expression)
+		trigger.TimeZone = zone
 	}
 	state, stateErr := t.property("state", first(schedule, "State", "Enabled"))
 	if slices.Contains([]string{"disabled", "false", "no", "off"}, strings.ToLower(state)) {
@@ -169,10 +170,13 @@ func (t template) trigger(trigger Trigger, schedule, target map[string]any) Trig
 	trigger.Resource = cmp.Or(literal[string](schedule["Name"]), trigger.Resource)
 	input := target["Input"]
 	if path := target["InputPath"]; path != nil {
-		input, trigger.Paths = "<path>", map[string]string{"path": literal[string](path)}
+		input = "<path>"
+		trigger.Paths = map[string]string{"path": literal[string](path)}
 	}
 	if transformer := literal[map[string]any](target["InputTransformer"]); transformer != nil {
-		if input, trigger.Paths = transformer["InputTemplate"], map[string]string{}; input == nil {
+		input = transformer["InputTemplate"]
+		trigger.Paths = map[string]string{}
+		if input == nil {
 			input = transformer // an unresolved expression, which is reported below
 		}
 		for name, path := range literal[map[string]any](transformer["InputPathsMap"]) {
@@ -206,7 +210,8 @@ func (t template) target(value any, functions map[string]function) string {
 		if _, rest, ok := strings.Cut(name, ":function:"); ok {
 			name = rest
 		}
-		if name, _, _ = strings.Cut(name, ":"); name == "" {
+		name, _, _ = strings.Cut(name, ":")
+		if name == "" {
 			return ""
 		}
 		if _, ok := functions[name]; ok {
@@ -219,7 +224,8 @@ func (t template) target(value any, functions map[string]function) string {
 		}
 		for _, id := range slices.Sorted(maps.Keys(functions)) {
 			// SAM generates the logical ID <function>Alias<name>.
-			if own, _ := t.text(functions[id].FunctionName); own == name || !isResource && strings.HasPrefix(name, id+"Alias") {
+			isAlias := !isResource && strings.HasPrefix(name, id+"Alias")
+			if own, _ := t.text(functions[id].FunctionName); own == name || isAlias {
 				return id
 			}
 		}

@@ -18,7 +18,8 @@ var harmless = regexp.MustCompile(`^(|-?\d{1,9}(\.\d+)?|(\d{1,5}(\.\d+)?(ms|[smh
 
 // classifyVariables decides which of a function's variables are set locally.
 func (t template) classifyVariables(j *Job, f function, tableName func(any) string) {
-	j.Tables, j.Others = map[string]string{}, map[string]string{}
+	j.Tables = map[string]string{}
+	j.Others = map[string]string{}
 	for property, variable := range map[string]string{"LogFormat": "AWS_LAMBDA_LOG_FORMAT", "ApplicationLogLevel": "AWS_LAMBDA_LOG_LEVEL"} {
 		if value, err := t.property(property, f.LoggingConfig[property]); j.Adoption != nil && value != "" {
 			put(&j.Settings, variable, value)
@@ -55,7 +56,8 @@ func (t template) environmentSize(variables map[string]any) int {
 	values := map[string]string{}
 	for name, value := range variables {
 		var err error
-		if values[name], err = t.text(value); err != nil {
+		values[name], err = t.text(value)
+		if err != nil {
 			values[name] = strings.Repeat("x", unresolvedSize)
 		}
 	}

@@ -74,7 +74,8 @@ func normalize(n *yaml.Node) {
 			child.Tag = "!!str"
 		}
 	}
-	if n.Tag == "!!timestamp" || (n.Tag == "!!int" || n.Tag == "!!float") && lossyNumber.MatchString(n.Value) {
+	isNumber := n.Tag == "!!int" || n.Tag == "!!float"
+	if n.Tag == "!!timestamp" || (isNumber && lossyNumber.MatchString(n.Value)) {
 		n.Tag = "!!str"
 	}
 	if strings.HasPrefix(n.Tag, "!") && !strings.HasPrefix(n.Tag, "!!") {
@@ -95,7 +96,11 @@ func expandShortForm(n *yaml.Node) {
 			argument = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{text(id), text(attribute)}}
 		}
 	}
-	n.Kind, n.Tag, n.Style, n.Value, n.Content = yaml.MappingNode, "!!map", 0, "", []*yaml.Node{text(name), argument}
+	n.Kind = yaml.MappingNode
+	n.Tag = "!!map"
+	n.Style = 0
+	n.Value = ""
+	n.Content = []*yaml.Node{text(name), argument}
 }
 
 func text(value string) *yaml.Node {
