@@ -21,7 +21,8 @@ function encodeCursor(cursor) {
     if (ArrayBuffer.isView(value)) return { "solotick:B": toBase64(value) };
     if (Array.isArray(value)) return Array.from(value, encode);
     if (isPlainObject(value) && !tags.some((tag) => tag in value)) {
-      return Object.fromEntries(Object.entries(value).filter(([, field]) => field !== undefined).map(([name, field]) => [name, encode(field)]));
+      const defined = Object.entries(value).filter(([, field]) => field !== undefined);
+      return Object.fromEntries(defined.map(([name, field]) => [name, encode(field)]));
     }
     throw new TypeError(`invalid next cursor ${show(cursor)}: it changes when stored as JSON; use strings, numbers, bigints, binary values, arrays and plain objects`);
   };

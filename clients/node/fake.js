@@ -12,7 +12,8 @@ const cursorLimit = 4096;
 const defaultMaxCursor = 512;
 const defaultMaxSkips = 5;
 // The wrapper's cursor for list has this many bytes of field names, and this many keys.
-const [keyFields, keysInCursor] = [83, 3];
+const keyFields = 83;
+const keysInCursor = 3;
 
 /** Ends a loop that leaves work for the next run. */
 class Yield extends Error {}
@@ -87,7 +88,12 @@ class FakeRun extends Run {
   async during(handler) {
     if (override.run) throw new Error("another FakeRun is in use: run these tests one at a time");
     this.#resume();
-    if (this.#after !== "a commit") [this.#after, this.#looped, this.#steps, this.retryAfter] = ["", false, 0, undefined];
+    if (this.#after !== "a commit") {
+      this.#after = "";
+      this.#looped = false;
+      this.#steps = 0;
+      this.retryAfter = undefined;
+    }
     override.run = this;
     try {
       return await handler();
@@ -109,14 +115,19 @@ class FakeRun extends Run {
       for (const [name, n] of Object.entries(body)) this.counts[name] = (this.counts[name] ?? 0) + n;
       return;
     }
-    if (this.#after && !(this.#after === "a finished loop" && route === "commit")) throw refused(`${route} is not allowed after ${this.#after}`);
+    const commitsAfterLoop = this.#after === "a finished loop" && route === "commit";
+    if (this.#after && !commitsAfterLoop) throw refused(`${route} is not allowed after ${this.#after}`);
     if (route === "checkpoint") {
       checkCursor(body.Cursor, this.maxCursor);
       this.#warnOfSize("a checkpoint", Buffer.byteLength(body.Cursor));
     }
     this.#write(body.TransactItems ?? []);
-    if (route === "checkpoint") this.checkpoints.push(body.Cursor);
-    else [this.committed, this.#after] = [true, "a commit"];
+    if (route === "checkpoint") {
+      this.checkpoints.push(body.Cursor);
+    } else {
+      this.committed = true;
+      this.#after = "a commit";
+    }
   }
 
   /** @param {string} subject @param {number} needed */
@@ -146,8 +157,10 @@ class FakeRun extends Run {
     if (this.#after === "a commit") throw refused("a loop is not allowed after a commit");
     if (this.#looped) throw refused("a run can have only one loop: do not call it again to retry the code after it");
     if ((start.MaxSkips ?? 0) < 0) throw refused("maxSkips must not be negative");
-    [this.#after, this.#looped] = ["", true];
-    const loop = start.Start === "pages" ? this.#pages : start.Tokens ? this.#tokenItems : this.#keyItems;
+    this.#after = "";
+    this.#looped = true;
+    const items = start.Tokens ? this.#tokenItems : this.#keyItems;
+    const loop = start.Start === "pages" ? this.#pages : items;
     try {
       if (this.loopFinished) console.warn("solotick: the loop has already finished, so this run skips it: variables that the loop fills are empty");
       else await loop.call(this, start, functions, JSON.parse(this.cursor ?? "null"));
@@ -160,7 +173,9 @@ class FakeRun extends Run {
       this.#after = "a yield";
       return false;
     }
-    [this.loopFinished, this.committed, this.#after] = [true, true, "a finished loop"];
+    this.loopFinished = true;
+    this.committed = true;
+    this.#after = "a finished loop";
     return true;
   }
 
@@ -170,7 +185,8 @@ class FakeRun extends Run {
       this.#step();
       const { TransactItems: writes, Next: next } = await this.#call(functions, "page", { cursor });
       if (next === null) return this.#write(writes);
-      this.#advance(cursor = next, writes);
+      cursor = next;
+      this.#advance(cursor, writes);
     }
   }
 
@@ -186,7 +202,8 @@ class FakeRun extends Run {
       for (const key of listed.Keys) this.#warnOfSize("an item key", keyFields + keysInCursor * size(key));
       for (const [index, key] of listed.Keys.entries()) {
         if (start.Partitioned || this.owns(key)) await this.#handle(start, functions, index, key);
-        this.#advance({ after_item: after = key }, []);
+        after = key;
+        this.#advance({ after_item: after }, []);
       }
     }
   }
@@ -203,7 +220,8 @@ class FakeRun extends Run {
       checkKeys(keys, new Set(), cursorLimit);
       if (next !== null && tokens.has(JSON.stringify(next))) throw refused(`the page token ${show(next)} is repeated`);
       const own = keys.filter((key) => start.Partitioned || this.owns(key));
-      if (size(JSON.stringify(token)) + 11 * own.length + Math.max(0, ...own.map(size)) + 100 > cursorLimit) {
+      const cursorSize = size(JSON.stringify(token)) + 11 * own.length + Math.max(0, ...own.map(size)) + 100;
+      if (cursorSize > cursorLimit) {
         throw refused(`a page of ${own.length} items and its token do not fit in a cursor of ${cursorLimit} bytes: use smaller pages`);
       }
       for (const key of own) {
@@ -213,7 +231,8 @@ class FakeRun extends Run {
         this.checkpoints.push(JSON.stringify({ token, handled }));
       }
       if (next === null) return;
-      [token, handled] = [next, []];
+      token = next;
+      handled = [];
       tokens.add(JSON.stringify(token));
       this.checkpoints.push(JSON.stringify({ token, handled }));
     }

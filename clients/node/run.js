@@ -120,7 +120,9 @@ class Run {
    * @param {string} key
    */
   owns(key) {
-    return this.final || crypto.createHash("sha256").update(key).digest().readUInt32BE() % this.partitions === this.#partition;
+    if (this.final) return true;
+    const hash = crypto.createHash("sha256").update(key).digest().readUInt32BE();
+    return hash % this.partitions === this.#partition;
   }
 
   /**
@@ -193,7 +195,8 @@ class Run {
     let listed = [];
     /** @param {T[]} items */
     const keysOf = (items) => {
-      const keys = (listed = items).map((item) => loop.key(item));
+      listed = items;
+      const keys = items.map((item) => loop.key(item));
       for (const key of keys) {
         if (typeof key !== "string") throw new TypeError(`invalid item key ${show(key)}: must be a string`);
       }
@@ -358,7 +361,9 @@ async function send(route, body) {
     throw new RunError("OutcomeUnknown", `no valid response from the wrapper to /${route}: ${cause}`, { cause });
   });
   if (status === 200) return result;
-  throw explain(route, JSON.parse(data ?? "{}"), String(result.__type).replace(/.*#/, ""), String(result.message ?? result.Message));
+  const code = String(result.__type).replace(/.*#/, "");
+  const message = String(result.message ?? result.Message);
+  throw explain(route, JSON.parse(data ?? "{}"), code, message);
 }
 
 /** @param {string} missing */

@@ -29,7 +29,9 @@ const required = new Map([
  */
 function marshal(writes) {
   if (!Array.isArray(writes)) throw new TypeError(`invalid writes ${show(writes)}: must be an array of TransactWriteItems actions`);
-  return writes.map((write) => mapFields(write, (action) => mapFields(action, (value, name) => items.includes(name) ? mapFields(value, marshalValue) : value)));
+  /** @param {unknown} value @param {string} name */
+  const marshalParameter = (value, name) => (items.includes(name) ? mapFields(value, marshalValue) : value);
+  return writes.map((write) => mapFields(write, (action) => mapFields(action, marshalParameter)));
 }
 
 /**
@@ -46,7 +48,8 @@ function marshalValue(value) {
   if (value === null) return { NULL: true };
   if (typeof value === "boolean") return { BOOL: value };
   if (typeof value === "string") return { S: value };
-  if ((typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER) || typeof value === "bigint" || isNumberValue(value)) return { N: String(value) };
+  const isSafeNumber = typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (isSafeNumber || typeof value === "bigint" || isNumberValue(value)) return { N: String(value) };
   if (ArrayBuffer.isView(value)) return { B: value };
   if (Array.isArray(value)) return { L: Array.from(value, marshalValue) };
   if (isPlainObject(value) || util.types.isMap(value)) return { M: mapFields(value, marshalValue) };
@@ -118,7 +121,8 @@ function isValid(kind, content) {
   if (["SS", "NS", "BS"].includes(kind)) return Array.isArray(content) && content.every((member) => isValid(kind.charAt(0), member));
   if (["BOOL", "NULL"].includes(kind)) return typeof content === "boolean";
   if (typeof content !== "string") return false;
-  return kind === "S" || kind === "N" || (kind === "B" && content.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(content));
+  const isBase64 = kind === "B" && content.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(content);
+  return kind === "S" || kind === "N" || isBase64;
 }
 
 /**

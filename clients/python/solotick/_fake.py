@@ -18,7 +18,8 @@ _MAX_CURSOR = 4096
 _DEFAULT_MAX_CURSOR = 512
 _DEFAULT_MAX_SKIPS = 5
 # The wrapper's cursor for list_after has this many bytes of field names, and this many keys.
-_KEY_FIELDS, _KEYS_IN_CURSOR = 83, 3
+_KEY_FIELDS = 83
+_KEYS_IN_CURSOR = 3
 
 
 class _Yield(Exception):
@@ -56,9 +57,15 @@ class FakeRun(Run):
     ) -> None:
         if yield_after is not None and yield_after < 1:
             raise ValueError(f"invalid yield_after {yield_after}: must be at least 1")
-        self.tick, self.since, self.cursor, self.token = tick, since, cursor, token
-        self.partition, self.partitions, self.final = partition, partitions, final
-        self.yield_after, self.loop_finished = yield_after, loop_finished
+        self.tick = tick
+        self.since = since
+        self.cursor = cursor
+        self.token = token
+        self.partition = partition
+        self.partitions = partitions
+        self.final = final
+        self.yield_after = yield_after
+        self.loop_finished = loop_finished
         self.max_cursor = _MAX_CURSOR if max_cursor is None else max_cursor
         self._warns_of_size = max_cursor is None
         self.writes: list[Write] = []
@@ -72,7 +79,8 @@ class FakeRun(Run):
         self.retry_after: float | None = None
         self._after = ""  # what restricts further requests: "a commit", "a yield" or "a finished loop"
         self._looped = False  # whether another loop would be the run's second
-        self._steps = self._skips = 0
+        self._steps = 0
+        self._skips = 0
         self._tokens: list[object] = []  # the page tokens that the loop has reached, in any run
         self._resume()
 
@@ -86,7 +94,10 @@ class FakeRun(Run):
     def __enter__(self) -> FakeRun:
         self._resume()
         if self._after != "a commit":
-            self._after, self._looped, self._steps, self.retry_after = "", False, 0, None
+            self._after = ""
+            self._looped = False
+            self._steps = 0
+            self.retry_after = None
         overrides.append(self)
         return self
 
@@ -100,7 +111,8 @@ class FakeRun(Run):
                 raise RunError("SerializationException", f"invalid count {body}: must be an integer")
             self.counts.update(body)
             return
-        if self._after and (self._after, route) != ("a finished loop", "commit"):
+        commits_after_loop = self._after == "a finished loop" and route == "commit"
+        if self._after and not commits_after_loop:
             raise _refused(f"{route} is not allowed after {self._after}")
         if route == "checkpoint":
             _check_cursor(body["Cursor"], self.max_cursor)
@@ -109,7 +121,8 @@ class FakeRun(Run):
         if route == "checkpoint":
             self.checkpoints.append(body["Cursor"])
         else:
-            self.committed, self._after = True, "a commit"
+            self.committed = True
+            self._after = "a commit"
 
     def _warn_of_size(self, subject: str, needed: int) -> None:
         if self._warns_of_size and needed > _DEFAULT_MAX_CURSOR:
@@ -136,8 +149,10 @@ class FakeRun(Run):
             raise _refused("a run can have only one loop: do not call it again to retry the code after it")
         if start.get("MaxSkips", 0) < 0:
             raise _refused("max_skips must not be negative")
-        self._after, self._looped = "", True
-        loop = self._pages if start["Start"] == "pages" else self._token_items if start.get("Tokens") else self._key_items
+        self._after = ""
+        self._looped = True
+        items = self._token_items if start.get("Tokens") else self._key_items
+        loop = self._pages if start["Start"] == "pages" else items
         try:
             if self.loop_finished:
                 logging.getLogger("solotick").warning("the loop has already finished, so this run skips it: variables that the loop fills are empty")
@@ -150,7 +165,9 @@ class FakeRun(Run):
         except BaseException:
             self._interrupt(resumable=True)
             raise
-        self.loop_finished, self.committed, self._after = True, True, "a finished loop"
+        self.loop_finished = True
+        self.committed = True
+        self._after = "a finished loop"
         return True
 
     def _interrupt(self, *, resumable: bool) -> None:
@@ -167,11 +184,13 @@ class FakeRun(Run):
             cursor = self._advance(reply["Next"], reply["TransactItems"])
 
     def _key_items(self, start: Mapping[str, Any], functions: Functions, cursor: Any) -> None:
-        after, more = (cursor or {}).get("after_item", ""), True
+        after = (cursor or {}).get("after_item", "")
+        more = True
         seen = {after}
         while more:
             listed = self._call(functions, "list", {"after": after})
-            if (more := listed["More"]) and not listed["Keys"]:
+            more = listed["More"]
+            if more and not listed["Keys"]:
                 raise _refused("list_after returned no items, but reported more: use list_page for a list that can have empty pages")
             _check_keys(listed["Keys"], seen, (self.max_cursor - _KEY_FIELDS) // _KEYS_IN_CURSOR)
             self._warn_of_size("an item key", _KEY_FIELDS + _KEYS_IN_CURSOR * max(map(_size, listed["Keys"]), default=0))
@@ -190,7 +209,8 @@ class FakeRun(Run):
             if listed["Next"] is not None and listed["Next"] in self._tokens:
                 raise _refused(f"the page token {listed['Next']!r:.200} is repeated")
             own = {key: index for index, key in enumerate(listed["Keys"]) if start.get("Partitioned") or self.owns(key)}
-            if _size(_compact(token)) + 11 * len(own) + max(map(_size, own), default=0) + 100 > _MAX_CURSOR:
+            cursor_size = _size(_compact(token)) + 11 * len(own) + max(map(_size, own), default=0) + 100
+            if cursor_size > _MAX_CURSOR:
                 raise _refused(f"a page of {len(own)} items and its token do not fit in a cursor of {_MAX_CURSOR} bytes: use smaller pages")
             for key, index in own.items():
                 if key not in handled:
@@ -199,7 +219,8 @@ class FakeRun(Run):
                     self.checkpoints.append(_compact({"token": token, "handled": handled}))
             if listed["Next"] is None:
                 return
-            token, handled = listed["Next"], []
+            token = listed["Next"]
+            handled = []
             self._tokens.append(token)
             self.checkpoints.append(_compact({"token": token, "handled": handled}))
 

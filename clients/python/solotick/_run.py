@@ -100,11 +100,15 @@ class Run:
 
     def owns(self, key: str) -> bool:
         """Reports whether a key belongs to this run's partition. Do not combine it with a Scan's Segment."""
-        return self.final or int.from_bytes(hashlib.sha256(key.encode()).digest()[:4], "big") % self.partitions == self._partition
+        if self.final:
+            return True
+        key_hash = int.from_bytes(hashlib.sha256(key.encode()).digest()[:4], "big")
+        return key_hash % self.partitions == self._partition
 
     def commit(self, writes: Iterable[Write] = ()) -> None:
         """Applies up to 99 writes and completes the tick, atomically. Call it at most once."""
-        follows_loop, self._follows_loop = self._follows_loop, False
+        follows_loop = self._follows_loop
+        self._follows_loop = False
         try:
             self._send("commit", {"TransactItems": _writes.as_list(writes)})
         except RunError as error:
@@ -310,7 +314,8 @@ def _request(route: str, body: object = None) -> Any:
         connection.close()
     if response.status == 200:
         return result
-    code, message = result.get("__type", "").rpartition("#")[2], result.get("message") or result.get("Message", "")
+    code = result.get("__type", "").rpartition("#")[2]
+    message = result.get("message") or result.get("Message", "")
     raise _explain(route, json.loads(data or "{}"), code, message)
 
 

@@ -30,10 +30,7 @@ def marshal(writes: Iterable[Write]) -> list[Write]:
         run.commit(solotick.marshal([{"Put": {"TableName": "t", "Item": {"id": "a", "total": Decimal("9.50")}}}]))
 
     Every value is treated as plain, so {"S": "a"} becomes a map. Expressions must be strings."""
-    return [
-        {kind: {name: _marshal_item(value) if name in _ITEMS else value for name, value in action.items()} for kind, action in write.items()}
-        for write in as_list(writes)
-    ]
+    return [{kind: _marshal_action(action) for kind, action in write.items()} for write in as_list(writes)]
 
 
 def as_list(writes: Iterable[Write]) -> list[Write]:
@@ -52,6 +49,10 @@ def to_json(value: Any) -> str:
     if isinstance(value, (bytes, bytearray)) or is_binary(value):
         return base64.b64encode(bytes(value)).decode()
     raise TypeError(f'cannot send {value!r:.200}: use DynamoDB JSON, such as {{"N": "7"}}, or convert plain values with solotick.marshal')
+
+
+def _marshal_action(action: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: _marshal_item(value) if name in _ITEMS else value for name, value in action.items()}
 
 
 def _marshal_item(item: Mapping[Any, Any]) -> dict[str, Any]:
@@ -106,8 +107,10 @@ def problems(writes: list[Any]) -> Iterator[str]:
 
 def _fields(value: object, names: Iterable[str]) -> dict[str, Any]:
     """Returns an object's fields as the wrapper reads them: it ignores null fields and the case of names."""
+    if not isinstance(value, dict):
+        return {}
     known = {name.lower(): name for name in names}
-    return {known.get(name.lower(), str(name)): field for name, field in value.items() if field is not None} if isinstance(value, dict) else {}
+    return {known.get(name.lower(), str(name)): field for name, field in value.items() if field is not None}
 
 
 def _item_problems(path: str, item: object, depth: int) -> Iterator[str]:
@@ -137,4 +140,7 @@ def _is_valid(kind: str, content: object) -> bool:
         return isinstance(content, list) and all(_is_valid(kind[0], member) for member in content)
     if kind in ("BOOL", "NULL"):
         return isinstance(content, bool)
-    return isinstance(content, str) and (kind in ("S", "N") or (kind == "B" and _BASE64.fullmatch(content) is not None))
+    if not isinstance(content, str):
+        return False
+    is_base64 = kind == "B" and _BASE64.fullmatch(content) is not None
+    return kind in ("S", "N") or is_base64

@@ -143,8 +143,9 @@ function runWithCallbacks(handler, event, context) {
     onIdle = () => resolve(null);
     try {
       const returned = handler(event, Object.assign(context, methods), (error, result) => finish(error, result, context.callbackWaitsForEmptyEventLoop));
-      const isResult = typeof Object(returned).then === "function" || (version === 0 && handler.length < 3 && returned !== undefined);
-      if (isResult) Promise.resolve(returned).then(methods.succeed, methods.fail);
+      const isPromise = typeof Object(returned).then === "function";
+      const isSynchronousResult = version === 0 && handler.length < 3 && returned !== undefined;
+      if (isPromise || isSynchronousResult) Promise.resolve(returned).then(methods.succeed, methods.fail);
     } catch (error) {
       finish(error);
     }

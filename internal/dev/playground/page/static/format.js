@@ -20,7 +20,8 @@ export function moment(ms, zone) {
   const there = inZone(ms, zone || "UTC");
   const here = inZone(ms);
   if (there.text === here.text) return `${there.text} ${there.name}`;
-  return `${there.text} ${there.name} (${there.day === here.day ? here.time : here.text} ${here.name})`;
+  const local = there.day === here.day ? here.time : here.text;
+  return `${there.text} ${there.name} (${local} ${here.name})`;
 }
 
 /** dateTime formats a time in the given zone, without the zone's name.
@@ -71,7 +72,8 @@ export function span(ms) {
  * @param {number} ms */
 export function ago(ms) {
   const s = Math.floor(ms / 1000);
-  return s < 2 ? "just now" : `${s < 10 ? `${s} s` : span(ms)} ago`;
+  if (s < 2) return "just now";
+  return s < 10 ? `${s} s ago` : `${span(ms)} ago`;
 }
 
 /** duration formats a run's duration.

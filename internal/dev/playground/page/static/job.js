@@ -119,7 +119,11 @@ export class Job {
     if (!state) return;
     if (this.changed) this.render(state);
     const runs = [...this.runs.values()];
-    const active = runs.some(({ began, invoked, ended }) => (ended || now) - (invoked || began) > briefRun && (!ended || now - ended < linger));
+    const active = runs.some(({ began, invoked, ended }) => {
+      const isLong = (ended || now) - (invoked || began) > briefRun;
+      const isRecent = !ended || now - ended < linger;
+      return isLong && isRecent;
+    });
     this.root.classList.toggle("active", active);
     if (active || this.open) this.timeline.draw(now);
     this.progress.draw(state, now);
@@ -129,12 +133,14 @@ export class Job {
     this.next.classList.toggle("running", Boolean(running));
     if (last) {
       const was = this.runs.get(last.run);
-      write(this.last, `${endText(last.look)} ${ago(now - last.at)}${was?.invoked ? `, took ${duration(was.ended - was.invoked)}` : ""}`);
+      const took = was?.invoked ? `, took ${duration(was.ended - was.invoked)}` : "";
+      write(this.last, `${endText(last.look)} ${ago(now - last.at)}${took}`);
     }
     write(this.since, holder ? span(now - holder.since) : "–");
     const debugged = this.environments.some(({ held }) => held);
-    const left = holder ? (debugged ? state.lease : holder.until - now) : 0;
-    write(this.ends, !holder ? "–" : debugged ? "paused" : left > 0 ? span(left) : "expired");
+    let left = 0; // ms until the lease expires
+    if (holder) left = debugged ? state.lease : holder.until - now;
+    write(this.ends, holder ? expiryText(left, debugged) : "–");
     this.left.style.transform = `scaleX(${Math.min(Math.max(left / state.lease, 0), 1)})`;
     this.root.classList.toggle("expired", Boolean(holder) && left <= 0);
   }
@@ -161,7 +167,8 @@ export class Job {
     // A run's own error is complete, whereas the lock item stores only its start.
     const { last } = state;
     const failed = last?.look.kind === "failed" || last?.outcome === "out_of_time";
-    const error = failed && ((health.text === "failing" && !state.chain) || !health.why) ? last.why : "";
+    const failsWithoutChain = health.text === "failing" && !state.chain;
+    const error = failed && (failsWithoutChain || !health.why) ? last.why : "";
     // The description keeps the line, so that the buttons below it do not move.
     write(this.why, error || health.why || last?.why || state.about || state.schedule);
     this.why.classList.toggle("routine", !error && !health.why);
@@ -176,9 +183,19 @@ export class Job {
     if (!holder) return paused ? `Paused by ${paused.by}` : "The lock is free";
     const process = this.environments.find(({ id }) => id === holder.environment);
     if (!process) return "Another process holds the lock";
-    const state = process.gone ? "Dead process" : process.frozen ? "Frozen process" : "Process";
+    let state = "Process";
+    if (process.gone) state = "Dead process";
+    else if (process.frozen) state = "Frozen process";
     return `${state} ${process.number} holds the lock`;
   }
+}
+
+/** expiryText describes the time left on a holder's lease.
+ * @param {number} left in ms
+ * @param {boolean} debugged whether a debugger has paused the job's clock */
+function expiryText(left, debugged) {
+  if (debugged) return "paused";
+  return left > 0 ? span(left) : "expired";
 }
 
 /** nextText says briefly when an idle job runs next.

@@ -91,7 +91,9 @@ export class JobList {
   }
 
   sort() {
-    const order = this.worstFirst().sort((a, b) => Number(b.name === this.first) - Number(a.name === this.first)).map(({ root }) => root);
+    /** @param {Job} job */
+    const pinned = (job) => Number(job.name === this.first);
+    const order = this.worstFirst().sort((a, b) => pinned(b) - pinned(a)).map(({ root }) => root);
     if (this.held || order.every((row, i) => row === this.root.children[i])) return;
     const kept = Math.max(order.findIndex((row) => row.contains(document.activeElement)), 0); // a row that moves loses the focus
     order[kept].before(...order.slice(0, kept));

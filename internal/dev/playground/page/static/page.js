@@ -71,7 +71,10 @@ function update(view) {
   byId("broken").hidden = !view.broken;
   write(/** @type {HTMLElement} */ (byId("broken").lastElementChild), view.broken ?? "");
   const worst = view.broken ? "failed" : list.worstFirst()[0]?.health().kind;
-  document.title = (worst === "failed" ? "✕ " : worst === "warning" ? "! " : "") + (view.name ? `${view.name} · solotick` : "solotick playground");
+  let sign = "";
+  if (worst === "failed") sign = "✕ ";
+  else if (worst === "warning") sign = "! ";
+  document.title = sign + (view.name ? `${view.name} · solotick` : "solotick playground");
   opened.update();
   tourJob = view.tourJob ?? "";
   byId("tour").hidden = !tourJob && !view.tour;
@@ -115,8 +118,9 @@ function showTour(tour) {
   texts.forEach((text, i) => {
     const step = steps.children[i] ?? steps.appendChild(element("li"));
     write(step, text);
-    step.className = i < tour.step ? "done" : i === tour.step ? "current" : "";
     if (i === tour.steps.length) step.className = tour.trouble ? "trouble" : "end";
+    else if (i < tour.step) step.className = "done";
+    else step.className = i === tour.step ? "current" : "";
   });
   while (steps.childElementCount > texts.length) steps.lastElementChild?.remove();
 }
@@ -158,8 +162,13 @@ function frame(time) {
   if (!reducedMotion.matches) for (const job of all) if (job.seen) job.draw(now());
   if (time - drawn >= (reducedMotion.matches ? 1000 : 100)) {
     drawn = time;
-    const others = all.filter(({ seen }) => !seen);
-    for (const job of reducedMotion.matches ? all : others.slice(nextHidden++ % others.length).slice(0, 1)) job.draw(now());
+    if (reducedMotion.matches) {
+      for (const job of all) job.draw(now());
+    } else {
+      const others = all.filter(({ seen }) => !seen);
+      others[nextHidden % others.length]?.draw(now());
+      nextHidden++;
+    }
   }
   requestAnimationFrame(frame);
 }

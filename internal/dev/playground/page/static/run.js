@@ -104,7 +104,8 @@ export class RunPanel {
   /** empty resets the panel.
    * @param {string} [why] placeholder text */
   empty(why = "") {
-    this.shown = this.read = 0;
+    this.shown = 0;
+    this.read = 0;
     this.left = pollsAfterEnd;
     this.lines.replaceChildren();
     for (const part of [this.error, this.where]) part.hidden = true;
@@ -173,23 +174,28 @@ export class RunPanel {
     const state = job?.state;
     const begin = run.invoked || run.began;
     this.end.dataset.end = run.look.kind;
-    write(this.end, run.ended ? `${endText(run.look)} after ${duration(run.ended - begin)}` : run.acquired ? "● running" : "● starting");
+    const progress = run.acquired ? "● running" : "● starting";
+    write(this.end, run.ended ? `${endText(run.look)} after ${duration(run.ended - begin)}` : progress);
     const process = job?.environments.find(({ id }) => id === run.environment);
     write(this.facts, [
-      run.tick && `tick ${moment(run.tick, state?.timeZone)}`, run.since && `since ${moment(run.since, state?.timeZone)}`, `run ${run.name}`,
+      run.tick && `tick ${moment(run.tick, state?.timeZone)}`,
+      run.since && `since ${moment(run.since, state?.timeZone)}`,
+      `run ${run.name}`,
       run.partition !== undefined && `partition ${run.partition}`,
-      (run.attempt ?? 1) > 1 && `attempt ${run.attempt}`, process && `process ${process.number}`, run.why && run.why !== fault?.message && run.why,
+      (run.attempt ?? 1) > 1 && `attempt ${run.attempt}`,
+      process && `process ${process.number}`,
+      run.why && run.why !== fault?.message && run.why,
     ].filter(Boolean).join(" · "));
     this.again.ariaDisabled = String(!run.invoked || forgot);
-    write(this.meaning, !run.invoked ? "" : run.played ? "Simulates this date again." : run.tick && (state?.done ?? 0) >= run.tick
-      ? "This tick is completed. The run is forced and repeats the work." : "Redelivers the same event.");
+    write(this.meaning, repeatText(run, state?.done ?? 0));
     this.error.hidden = !fault;
     write(this.message, fault ? faultText(fault) : "");
     write(this.stack, fault?.stack ?? "");
     this.stack.hidden = !fault?.stack;
     write(this.event, pretty(event) + (cut ? "\n… (truncated)" : ""));
     this.add(lines, from, to, begin);
-    write(this.nothing, forgot ? "The event and log are no longer in memory." : !this.read && run.ended ? "No log output." : "");
+    const noOutput = !this.read && run.ended ? "No log output." : "";
+    write(this.nothing, forgot ? "The event and log are no longer in memory." : noOutput);
     this.where.hidden = !state?.log;
     write(this.file, `grep ${run.name} ${quoted(state?.log ?? "")}`);
   }
@@ -216,6 +222,16 @@ export class RunPanel {
   async repeat() {
     if (this.run && await act({ do: "again", run: this.run.id })) location.hash = link(this.name); // follow the new run
   }
+}
+
+/** repeatText says what the "Run again" button does.
+ * @param {Run} run
+ * @param {number} done the job's last completed tick */
+function repeatText({ invoked, played, tick }, done) {
+  if (!invoked) return "";
+  if (played) return "Simulates this date again.";
+  if (tick && done >= tick) return "This tick is completed. The run is forced and repeats the work.";
+  return "Redelivers the same event.";
 }
 
 /** @param {LogLine} line

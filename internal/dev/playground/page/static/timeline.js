@@ -113,7 +113,11 @@ export class Timeline {
     const busy = new Set([...this.runs.values()].map(({ run }) => run.environment));
     const visible = new Map(environments.filter(({ id, gone }) => !gone || busy.has(id)).map((e) => [e.id, e]));
     for (const id of this.laneOf.keys()) if (!visible.has(id)) this.laneOf.delete(id);
-    const free = this.lanes.map((id) => !id || !visible.has(id) || (Boolean(visible.get(id)?.gone) && id !== this.state?.holder?.environment));
+    const free = this.lanes.map((id) => {
+      if (!id || !visible.has(id)) return true;
+      const exited = Boolean(visible.get(id)?.gone);
+      return exited && id !== this.state?.holder?.environment;
+    });
     for (const id of visible.keys()) {
       if (this.laneOf.has(id)) continue;
       const lane = free.includes(true) ? free.indexOf(true) : this.lanes.length;
@@ -161,9 +165,12 @@ export class Timeline {
     const end = run.ended;
     const begin = run.invoked || end;
     if (!run.invoked || run.invoked - run.began > 100) parts.push(this.piece("bar starting", run, run.began, begin));
+    const acquiredImmediately = run.acquired - run.invoked < 200 && run.acquired;
     if (run.invoked && !this.state?.token) { // the function does not use a lock
       parts.push(this.piece("bar working", run, run.invoked, end));
-    } else if (run.invoked && !(run.acquired - run.invoked < 200 && run.acquired)) parts.push(this.piece("bar waiting", run, run.invoked, run.acquired || end));
+    } else if (run.invoked && !acquiredImmediately) {
+      parts.push(this.piece("bar waiting", run, run.invoked, run.acquired || end));
+    }
     if (run.acquired) {
       const bar = this.piece("bar working", run, run.acquired, end, element("span", {}, run.partition === undefined ? shortToken(run.token) : `p${run.partition}`));
       bar.title = `Tick ${clock(run.tick, run.began)}, token ${run.token}: open the run`;
@@ -248,7 +255,10 @@ class ProcessHeader {
     this.root.ariaLabel = `process ${number}, pid ${pid}`;
     write(this.freeze, frozen ? "Thaw" : "Freeze");
     write(this.cut, cut ? "Reconnect" : "Disconnect");
-    for (const node of [this.freeze, this.kill, this.cut]) node.ariaDisabled = String(!busy && !(node === this.cut && cut));
+    for (const node of [this.freeze, this.kill, this.cut]) {
+      const reconnects = node === this.cut && cut;
+      node.ariaDisabled = String(!busy && !reconnects);
+    }
     this.freeze.className = frozen ? "primary" : "";
     this.cut.className = cut ? "on" : "";
     this.root.classList.toggle("gone", Boolean(gone));
