@@ -158,6 +158,22 @@ func TestWithCommandLifecycle(t *testing.T) {
 	}
 }
 
+func TestRunSaysOnceThatEachUnusableJobIsSkipped(t *testing.T) {
+	o := stockOptions(t)
+	o.Off = []string{"all"}
+	o.Problems = []string{"digest is skipped: pip install awslambdaric", `invoices does not compile: "a is skipped: b" is not used`}
+	o.Skipped = o.Problems[:1]
+	var output strings.Builder
+	o.Out = &output
+	o.Command = Command{Args: []string{"true"}}
+	if err := Run(t.Context(), o); err != nil {
+		t.Fatal(err)
+	}
+	if want := "\n" + o.Problems[0] + "\nskipped: " + o.Problems[1] + "\n"; !strings.Contains(output.String(), want) {
+		t.Errorf("output does not contain %q:\n%s", want, &output)
+	}
+}
+
 // Options.Command runs with the jobs' environment variables, and Run returns the command's
 // exit code.
 func TestCommandExitStopsPlayground(t *testing.T) {

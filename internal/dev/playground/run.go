@@ -70,7 +70,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		p.printNote(note)
 	}
 	for _, text := range o.Problems {
-		if !strings.Contains(text, " is skipped: ") {
+		if !slices.Contains(o.Skipped, text) {
 			text = "skipped: " + text
 		}
 		p.printNote(text)

@@ -253,7 +253,7 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 			var err error
 			p.runtime, err = l.findRuntime(ctx, c)
 			if err != nil {
-				p.note = fmt.Sprintf("%s is skipped: %v", c.spec.Name, err)
+				p.skip(c.spec.Name, err.Error())
 				_, p.needsSetup = errors.AsType[setupError](err)
 			}
 		}

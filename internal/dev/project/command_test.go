@@ -115,6 +115,9 @@ func TestCommandReportsMissingRuntime(t *testing.T) {
 	if !slices.Equal(p.Setup, p.Problems[:2]) {
 		t.Errorf("Setup = %q, want only the missing Python client and Node.js", p.Setup)
 	}
+	if !slices.Equal(p.Skipped, p.Problems) {
+		t.Errorf("Skipped = %q, want all problems", p.Skipped)
+	}
 	if _, err := load(t, Options{Only: "digest", Commands: []string{"digest=python3 -m awslambdaric app.handler"}}); !errors.Is(err, ErrNoJob) || err.Error() != p.Problems[0] {
 		t.Errorf("with Only: %v", err)
 	}
@@ -271,6 +274,9 @@ func TestLoadCombinesCommandsAndGoJobs(t *testing.T) {
 	p, err := load(t, Options{Commands: commands, Cache: cache})
 	if err != nil || names(p) != "digest" || len(p.Problems) != 1 || !strings.Contains(p.Problems[0], "report does not compile") {
 		t.Fatalf("got %+v, %v", p, err)
+	}
+	if p.Skipped != nil {
+		t.Errorf("Skipped = %q, want no compiler error in it", p.Skipped)
 	}
 	write(t, root, map[string]string{"report/main.go": mainSource("", jobJSON("report"))})
 	if c, jobs := awaitRebuild(t, p); jobs != "digest report" || c.Renewed != nil || c.Problems != nil {

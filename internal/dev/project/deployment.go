@@ -63,7 +63,9 @@ func (l *loader) deploy(programs []program) (jobs []program) {
 	}
 	for _, f := range l.input.goFunctions {
 		if !matched[f.name] && f.marked() && len(l.Packages) == 0 {
-			jobs = append(jobs, program{name: f.name, note: f.name + " is skipped: found no package for it that calls solotick.Wrap or solotick.Start; set its CodeUri to the package's directory, or name the directory after the function"})
+			p := program{name: f.name}
+			p.skip(f.name, "found no package for it that calls solotick.Wrap or solotick.Start; set its CodeUri to the package's directory, or name the directory after the function")
+			jobs = append(jobs, p)
 		}
 	}
 	return jobs
@@ -122,8 +124,7 @@ func (l *loader) as(p program, function string, spec job.Spec, d deployment, err
 	}
 	p.description = &describe.Program{Version: describe.Version, Job: spec, Variables: p.description.Variables}
 	if err != nil {
-		p.description = nil
-		p.note = fmt.Sprintf("%s is skipped: %v", spec.Name, err)
+		p.skip(spec.Name, err.Error())
 	}
 	return p
 }

@@ -47,7 +47,12 @@ func (l *loader) describeAll(ctx context.Context, programs []program) error {
 				env["AWS_LAMBDA_FUNCTION_NAME"] = filepath.Base(p.dir)
 				env["LAMBDA_TASK_ROOT"] = p.dir
 			}
-			p.description, p.note = l.describe(ctx, p, filepath.Join(scratch, strconv.Itoa(i)), env)
+			description, reason := l.describe(ctx, p, filepath.Join(scratch, strconv.Itoa(i)), env)
+			if description == nil {
+				p.skip(p.name, reason)
+				return
+			}
+			p.description = description
 		})
 	}
 	running.Wait()
@@ -113,13 +118,13 @@ func (l *loader) specVariable() map[string]string {
 }
 
 // describe runs a program and then kills its process group. It returns the job description, or
-// a note that explains the failure. The scratch argument is the path prefix for two temporary
+// the reason why there is none. The scratch argument is the path prefix for two temporary
 // files.
-func (l *loader) describe(ctx context.Context, p *program, scratch string, env map[string]string) (description *describe.Program, note string) {
+func (l *loader) describe(ctx context.Context, p *program, scratch string, env map[string]string) (description *describe.Program, reason string) {
 	descriptionFile := scratch + ".json"
 	output, err := os.Create(scratch + ".log") // not a pipe, which a leftover child process could keep open
 	if err != nil {
-		return nil, fmt.Sprintf("%s is skipped: %v", p.name, err)
+		return nil, err.Error()
 	}
 	defer output.Close()
 	ctx, cancel := context.WithTimeout(ctx, l.describeTimeout)
@@ -135,7 +140,7 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	killAll := group.Own(cmd)
 	began := time.Now()
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Sprintf("%s is skipped: cannot start the binary: %v; build it for the local platform", p.name, err)
+		return nil, fmt.Sprintf("cannot start the binary: %v; build it for the local platform", err)
 	}
 	p.started = true
 	err = cmd.Wait()
@@ -143,7 +148,7 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	killAll()
 	if text, err := os.ReadFile(descriptionFile); err == nil {
 		if json.Unmarshal(text, &description) != nil || description == nil || description.Version < 1 {
-			return nil, fmt.Sprintf("%s is skipped: unsupported job description format; build the job and the CLI from the same solotick version", p.name)
+			return nil, "unsupported job description format; build the job and the CLI from the same solotick version"
 		}
 		return description, ""
 	}
@@ -157,10 +162,10 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	} else if failed {
 		end = "failed with " + exit.Error()
 	}
-	return nil, fmt.Sprintf(`%s is skipped: it %s after %s without calling solotick.Start. %s
+	return nil, fmt.Sprintf(`it %s after %s without calling solotick.Start. %s
 	Open connections in the handler, not before solotick.Start. Set required variables with --env NAME=VALUE.
 	To omit this program, pass the other jobs' packages as arguments, such as ./functions/...`,
-		p.name, end, time.Since(began).Round(10*time.Millisecond), lastLines(output.Name()))
+		end, time.Since(began).Round(10*time.Millisecond), lastLines(output.Name()))
 }
 
 // lastLines formats the end of a program's output for an error message.

@@ -44,6 +44,8 @@ type Project struct {
 	// Problems explains why Load skipped programs. Problems during a rebuild are reported in
 	// [Change].
 	Problems []string
+	// Skipped lists the Problems that already say that a job is skipped. The others are plain errors.
+	Skipped []string
 	// Setup lists the Problems that only need a runtime or packages to be installed.
 	Setup []string
 	// DotEnvNote summarizes the variables loaded from Options.DotEnv, if any.
@@ -160,9 +162,17 @@ type program struct {
 	wraps       bool              // the binary contains solotick.Wrap
 	description *describe.Program // nil if the program did not call Start
 	note        string            // message for the user
+	skipped     bool              // the note was set by skip
 	needsSetup  bool              // the note is a [setupError]
 	function    Function          // set by assignVariables
 	deployment  *deployment       // set if the job's settings are not only compiled into a Go binary
+}
+
+// skip marks p as unusable. The name argument identifies the job or program in the note.
+func (p *program) skip(name, reason string) {
+	p.description = nil
+	p.note = name + " is skipped: " + reason
+	p.skipped = true
 }
 
 func (l *loader) load(ctx context.Context) (_ *Project, err error) {
@@ -192,7 +202,8 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 			programs[i].assumeJob(l.input.schema.Jobs)
 		}
 	}
-	programs, problems, err = l.choose(append(l.deploy(programs), commands...), problems)
+	all := append(l.deploy(programs), commands...)
+	programs, problems, err = l.choose(all, problems)
 	if err != nil {
 		return nil, l.explain(err)
 	}
@@ -215,12 +226,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	}
 	if l.PrebuiltDir == "" || l.hasCommands {
 		p.loader = l
-		p.Problems = problems
-		for _, c := range commands {
-			if c.needsSetup {
-				p.Setup = append(p.Setup, c.note)
-			}
-		}
+		p.setProblems(problems, all)
 	} else { // prebuilt binaries are never rebuilt
 		p.Notes = append(p.Notes, problems...)
 	}
@@ -229,6 +235,19 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 		p.Notes = append(p.Notes, note)
 	}
 	return p, nil
+}
+
+// setProblems stores the problems, and classifies the programs' notes among them.
+func (p *Project) setProblems(problems []string, programs []program) {
+	p.Problems = problems
+	for _, program := range programs {
+		if program.skipped {
+			p.Skipped = append(p.Skipped, program.note)
+		}
+		if program.needsSetup {
+			p.Setup = append(p.Setup, program.note)
+		}
+	}
 }
 
 // newProject installs the programs, and returns a project with their functions and the user's input.
@@ -294,45 +313,6 @@ func (l *loader) lockLogDir() error {
 		return err
 	}
 	return l.lockDir(filepath.Base(root), root)
-}
-
-// prebuilt lists the <name>/bootstrap binaries in a directory.
-func prebuilt(parent string) ([]program, error) {
-	entries, err := os.ReadDir(parent)
-	if err != nil {
-		return nil, fmt.Errorf("invalid --functions %q: %w; the path must be a directory with NAME/bootstrap for each function, built for the local platform", parent, errors.Unwrap(err))
-	}
-	root, err := filepath.Abs(parent) // each program runs in its own directory
-	if err != nil {
-		return nil, err
-	}
-	var all []program
-	for _, e := range entries {
-		dir := filepath.Join(root, e.Name())
-		bootstrap := filepath.Join(dir, "bootstrap")
-		if info, err := os.Stat(bootstrap); err == nil && info.Mode().IsRegular() {
-			all = append(all, program{name: bootstrap, dir: dir, built: bootstrap})
-		}
-	}
-	if all == nil {
-		return nil, fmt.Errorf("invalid --functions %q: no functions found; the directory must contain NAME/bootstrap for each function, built for the local platform", root)
-	}
-	return all, nil
-}
-
-// assumeJob handles a prebuilt binary that started but did not describe a job, for example
-// because it does not call solotick.Start. It names the job after the binary's directory.
-func (p *program) assumeJob(jobs map[string]schema.Job) {
-	if p.description != nil || !p.started {
-		return
-	}
-	name := filepath.Base(p.dir)
-	j, known := jobs[name]
-	p.description = &describe.Program{Job: job.Spec{Name: name, Schedule: j.Schedule, TimeZone: j.TimeZone, Timeout: j.Timeout, MemoryMB: j.MemoryMB}}
-	p.note = ""
-	if !known {
-		p.note = fmt.Sprintf("%s does not call solotick.Start: running it as job %s without a schedule", p.name, name)
-	}
 }
 
 // choose returns the programs that have a description, and a note for each skipped program. If
