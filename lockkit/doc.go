@@ -39,6 +39,17 @@
 // Do not use this package for short idempotent work, for failover in under a second, or for
 // consensus on data. If you already run Kubernetes, etcd or Consul, their leases work as well.
 //
+// # Sharing a lock with .NET
+//
+// The .NET library DynaSharp.Coordination uses the same item format. Both libraries can contend for
+// one lock if they use the same table, key attributes and TTL attribute.
+//
+//   - Do not use TTL if a resource stores the lock's tokens. The .NET client restarts at token 1 after
+//     the item is deleted.
+//   - A .NET process may hold a job's lock to block the job. It must not do the job's work, because it
+//     ignores ticks, pauses and cursors.
+//   - A run that takes over from a .NET process sets unknown_client in its log record and events.
+//
 // # Lock API
 //
 //   - [New] and the With options configure the table.

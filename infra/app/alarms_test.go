@@ -15,6 +15,10 @@ func TestAlarmsLinkToRunbook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	perJob, err := os.ReadFile("../../docs/template.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	var headings []string
 	for id, r := range resources(t, devTemplate(t)) {
 		if r.Type != "AWS::CloudWatch::Alarm" {
@@ -26,14 +30,18 @@ func TestAlarmsLinkToRunbook(t *testing.T) {
 			t.Errorf("%s: description %q does not match the pattern", id, description)
 			continue
 		}
-		found[2] = "Alarm: " + strings.ReplaceAll(found[2], "-", " ")
-		if !strings.Contains(string(runbook), "\n### "+found[2]+"\n") {
-			t.Errorf("%s: the runbook has no heading %q", id, found[2])
+		anchor := "alarm-" + found[2]
+		heading := "Alarm: " + strings.ReplaceAll(found[2], "-", " ")
+		section := "\n### " + heading + "\n"
+		forward := `<a name="` + anchor + `"></a>[` + heading + "](template.md#" + anchor + ")"
+		forwarded := strings.Contains(string(runbook), forward) && strings.Contains(string(perJob), section)
+		if !strings.Contains(string(runbook), section) && !forwarded {
+			t.Errorf("%s: the runbook neither has nor links to the heading %q", id, heading)
 		}
 		if r.Properties["AlarmActions"] == nil || r.Properties["OKActions"] == nil {
 			t.Errorf("%s has no actions", id)
 		}
-		headings = append(headings, found[2])
+		headings = append(headings, heading)
 	}
 	slices.Sort(headings)
 	headings = slices.Compact(headings)
@@ -41,7 +49,7 @@ func TestAlarmsLinkToRunbook(t *testing.T) {
 	if !slices.Equal(headings, want) {
 		t.Errorf("runbook headings = %v, want %v", headings, want)
 	}
-	if n := strings.Count(string(runbook), "\n### Alarm: "); n != len(want) {
+	if n := strings.Count(string(runbook)+string(perJob), "\n### Alarm: "); n != len(want) {
 		t.Errorf("the runbook has %d alarm headings, want %d", n, len(want))
 	}
 }

@@ -41,7 +41,7 @@ exec ${AWS_LAMBDA_EXEC_WRAPPER:+"$LAMBDA_TASK_ROOT$AWS_LAMBDA_EXEC_WRAPPER"} %s 
 	codeBucket = "company-programs"
 )
 
-// The test follows the SAM steps in docs/template.md: deploy solotick's template, paste its
+// The test follows the SAM steps in infra/template/README.md: deploy solotick's template, paste its
 // outputs into the function's template, and enable the schedule.
 func TestTemplateConvertsExistingFunction(t *testing.T) {
 	cfg, err := emulator()
@@ -144,21 +144,21 @@ func TestTemplateConvertsExistingFunction(t *testing.T) {
 	}
 }
 
-// samTemplate returns the template from docs/template.md, with the runtime and code location
+// samTemplate returns the template from infra/template/README.md, with the runtime and code location
 // adapted to the emulator.
 func samTemplate(t *testing.T, layers, variables string) *string {
 	t.Helper()
-	_, rest, _ := strings.Cut(string(read(t, "docs/template.md")), "<!-- deployed by infra/e2e -->\n```yaml\n")
+	_, rest, _ := strings.Cut(string(read(t, "infra/template/README.md")), "<!-- deployed by infra/e2e -->\n```yaml\n")
 	template, _, found := strings.Cut(rest, "```")
 	if !found {
-		t.Fatal("docs/template.md has no SAM template")
+		t.Fatal("infra/template/README.md has no SAM template")
 	}
 	for name, value := range map[string]string{
 		"Runtime": "provided.al2023", "CodeUri": "s3://" + codeBucket + "/mail-digest.zip", "Layers": layers, "Variables": variables,
 	} {
 		line := regexp.MustCompile(`(?m)^( +` + name + `: ).*$`)
 		if !line.MatchString(template) {
-			t.Fatalf("the template in docs/template.md has no %s", name)
+			t.Fatalf("the template in infra/template/README.md has no %s", name)
 		}
 		template = line.ReplaceAllStringFunc(template, func(old string) string { return old[:strings.Index(old, ": ")+2] + value })
 	}

@@ -36,12 +36,12 @@ func TestDocsListTheParameters(t *testing.T) {
 	if err := json.Unmarshal(read(t, "solotick.template.json"), &template); err != nil {
 		t.Fatal(err)
 	}
-	parameters, manual := template.Parameters, read(t, "../../docs/template.md")
+	parameters, manual := template.Parameters, read(t, "README.md")
 	_, rest, _ := strings.Cut(string(manual), "<!-- compared with the template by infra/template -->")
 	_, rest, _ = strings.Cut(rest, "  parameters = {\n")
 	example, _, found := strings.Cut(rest, "\n  }")
 	if !found {
-		t.Fatal("docs/template.md has no example for Terraform")
+		t.Fatal("README.md has no example for Terraform")
 	}
 	given := map[string]bool{}
 	for line := range strings.Lines(example) {
@@ -53,7 +53,7 @@ func TestDocsListTheParameters(t *testing.T) {
 	}
 	for name, p := range parameters {
 		if p.Default == nil && (!given[name] || !strings.Contains(string(manual), "`"+name+"`")) {
-			t.Errorf("docs/template.md or its Terraform example omits required parameter %s", name)
+			t.Errorf("README.md or its Terraform example omits required parameter %s", name)
 		}
 		if p.Description == "" {
 			t.Errorf("parameter %s has no description", name)

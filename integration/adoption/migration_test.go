@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 )
 
-// TestMigration follows the steps in docs/template.md, and redelivers the last tick after each.
+// TestMigration follows the steps in infra/template/README.md, and redelivers the last tick after each.
 func TestMigration(t *testing.T) {
 	a := newAccount(t)
 	file := filepath.Join(a.dir, "runs")

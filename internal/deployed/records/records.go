@@ -4,6 +4,23 @@
 // history, because an observer of an earlier release erases what it does not know from those. Only the
 // observer writes the ledger, with PutItem. Only operators write closures, with UpdateItem. Reading
 // needs GetItem.
+//
+// # Items in the lock table
+//
+// The partition key RUN#lock has a job's history, and the items with these sort keys:
+//
+//	watched      the observed schedule and deployment, and why the job cannot run (package history)
+//	#missed      a copy of the ledger's missed ticks, for earlier releases (package history)
+//	#unfinished  the ledger
+//	#closed      the ticks that operators have closed
+//
+// The table also has these partition keys. Package ownitems accesses the ALERT# and JOB# items.
+//
+//	ALERT#observer    each job's last alert
+//	ALERT#observer#…  incidents with their unsent events, the position of discovery, the jobs that have
+//	                  lost their trigger, the test write for the table alarm, and short locks
+//	JOB#observer      discovered long jobs, with their triggers' inputs
+//	CANARY#           canary stacks that await cleanup
 package records
 
 import (

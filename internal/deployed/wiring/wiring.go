@@ -1,6 +1,3 @@
-// Package wiring builds a function's dependencies at cold start: the DynamoDB client, lock
-// table, event bus and run logger. Package solotick documents the environment variables that
-// it reads.
 package wiring
 
 import (

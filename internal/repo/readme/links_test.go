@@ -10,22 +10,41 @@ import (
 )
 
 var (
-	fenced  = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
-	link    = regexp.MustCompile(`\]\(([^)\s]+)\)|src(?:set)?="([^"]+)"`)
-	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	linked  = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
-	omitted = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
-	page    = regexp.MustCompile(`\b(docs/[a-z-]+\.md)\b(?:#([a-z-]+))?`)
+	fenced      = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)|src(?:set)?="([^"]+)"`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	linked      = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
+	omitted     = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	namedAnchor = regexp.MustCompile(`<a name="([a-z-]+)"></a>`)
+	page        = regexp.MustCompile(`\b(docs/[a-z-]+\.md)\b(?:#([a-z-]+))?`)
 )
 
-// anchors returns the anchors that GitHub generates for a page's headings.
+// anchors returns a page's explicit anchors, and the anchors that GitHub generates for its headings.
 func anchors(markdown string) map[string]bool {
 	all := map[string]bool{}
 	for _, m := range heading.FindAllStringSubmatch(fenced.ReplaceAllString(markdown, ""), -1) {
 		text := omitted.ReplaceAllString(strings.ToLower(linked.ReplaceAllString(m[1], "$1")), "")
 		all[strings.ReplaceAll(text, " ", "-")] = true
 	}
+	for _, m := range namedAnchor.FindAllStringSubmatch(markdown, -1) {
+		all[m[1]] = true
+	}
 	return all
+}
+
+// Deployed alarms and observers keep printing the links of their release.
+func TestReleasedRunbookLinksResolve(t *testing.T) {
+	const released = `
+		alarm-blocked alarm-dead-letters alarm-failed alarm-history alarm-lost alarm-observer alarm-overdue alarm-undelivered
+		alert-bypasses-the-lock alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
+		alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-overdue alert-recovered
+		alert-skipped-items alert-test lock-table-outage repair-a-lock`
+	found := anchors(readAll(t, "docs/operations.md"))
+	for anchor := range strings.FieldsSeq(released) {
+		if !found[anchor] {
+			t.Errorf("docs/operations.md lacks the anchor %s, which a release links to", anchor)
+		}
+	}
 }
 
 func TestLinksResolve(t *testing.T) {
@@ -48,6 +67,7 @@ func TestLinksResolve(t *testing.T) {
 		t.Fatal(err)
 	}
 	links := 0
+	documents = append(documents, filepath.Join(root, "infra", "template", "README.md"))
 	for _, path := range append(documents, top...) {
 		text, err := os.ReadFile(path)
 		if err != nil {
