@@ -39,7 +39,7 @@ any customer managed key of the table or the functions' variables.
     A wrapped function on a provided.* runtime is never invoked.
   - Role checks use the IAM policy simulator, which ignores resource policies.
     If a service control policy denies an action, the check is not tried.
-  - The two-tables check is not tried under a broader role than --policy prints.
+  - The two-tables check is skipped if your role allows more than --policy does.
   - The names of temporary resources start with solotick-check.
 
 With --canary, the command tests the installation instead, in about ten minutes.

@@ -50,8 +50,9 @@ const aboutLocalLimits = `Templates:
   - Ref, Sub, Join, FindInMap and If use parameter defaults, --parameter,
     account 000000000000, Region us-east-1 and stack local. A table's ARN
     becomes its name. For a duplicate key, the last value applies.
-  - A schedule is off if it is disabled, its Condition is false, or it or its
-    input has any other expression. The invoke and run commands still work.
+  - A schedule is off if it is disabled or its Condition is false. It is also
+    off if solotick cannot evaluate the schedule or its input. The invoke and
+    run commands still work.
   - Input, InputPath, InputTransformer, Scheduler keywords, inline code and
     LoggingConfig are supported. The default log format is JSON, at level INFO.
   - StartDate, EndDate and FlexibleTimeWindow are ignored. Nested stacks,
@@ -61,11 +62,15 @@ const aboutLocalLimits = `Templates:
     under /opt do not work. Lambda extensions are not emulated.
   - The output of "sam build" is used if the handler is not in the source
     directory, or with --schema .aws-sam/build/template.yaml.
+  - For a Go function, solotick builds the package that CodeUri or the Makefile
+    recipe names. Otherwise it matches names, so ReportFunction runs cmd/report.
+  - A solotick.Start job uses only its first enabled schedule, without an input.
   - In a Go module, a CDK template's non-Go functions run only if they enable
     the wrapper or have a --command.
-  - A function's name selects all of its jobs, and invoke starts each from the
-    seed data. The job Cleanup/Nightly sees the function name Cleanup-Nightly.
-    The "after" setting takes the deployed name.
+  - A function's name selects all of its jobs. The invoke command then starts
+    each job from the seed data.
+  - The job Cleanup/Nightly sees the function name Cleanup-Nightly.
+  - The "after" setting takes the deployed name.
   - A template may expand to 1 MiB per string and 64 MiB in total.
 
 Variables:
@@ -88,8 +93,8 @@ Runs:
   - After the computer sleeps, each job receives only its newest tick.
   - --speed does not change leases, shortens the history, and reports no missed
     ticks. A function that keeps its triggers runs at most one tick per second.
-  - A job's fencing tokens keep increasing between commands, but not the tokens
-    of locks that a handler acquires itself.
+  - A job's fencing tokens keep increasing between commands. That does not apply
+    to locks that a handler acquires itself.
   - A table keeps its items if you change its indexes or remove it from the
     schema. You can delete the binaries in solotick/programs in your user cache
     directory.
