@@ -28,9 +28,15 @@ func TestClientLoadsRootCertificatesDuringInit(t *testing.T) {
 	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := loadApp(map[string]string{"AWS_ENDPOINT_URL": server.URL, "AWS_ENDPOINT_URL_DYNAMODB": server.URL}); err != nil {
-		t.Fatal(err)
+	for name, value := range map[string]string{
+		"AWS_REGION":                "eu-central-1",
+		"AWS_ACCESS_KEY_ID":         "test",
+		"AWS_SECRET_ACCESS_KEY":     "test",
+		"AWS_ENDPOINT_URL_DYNAMODB": server.URL,
+	} {
+		t.Setenv(name, value)
 	}
+	Client()
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
