@@ -88,7 +88,7 @@ func TestAlertRouting(t *testing.T) {
 		want := map[string]string{} // PagerDuty service by key
 		for team, functions := range teams {
 			var jobs []string
-			for _, e := range a.receiveAlerts(team, len(functions)) {
+			for _, e := range a.receiveChanges(team, functions, phase.action) {
 				if jobs = append(jobs, e.Job); phase.action == "trigger" {
 					keys[e.Job] = e.Key
 				}
@@ -121,6 +121,28 @@ func TestAlertRouting(t *testing.T) {
 	if why := a.solotick(0, "history", "bill", "--json"); !strings.Contains(why, "AccessDenied") {
 		t.Error("the run did not fail for lack of permission")
 	}
+}
+
+// receiveChanges returns the events that open or resolve the incidents of a team's jobs. Each
+// recovery passes a failed tick, so it must come with a notice of that tick.
+func (a account) receiveChanges(team string, jobs []string, action string) (changes []alertEvent) {
+	a.Helper()
+	if action == "trigger" {
+		return a.receiveAlerts(team, len(jobs))
+	}
+	var noticed []string
+	for _, e := range a.receiveAlerts(team, 2*len(jobs)) {
+		if e.Action == "notice" && e.State == "missed_ticks" {
+			noticed = append(noticed, e.Job)
+		} else {
+			changes = append(changes, e)
+		}
+	}
+	slices.Sort(noticed)
+	if !slices.Equal(noticed, jobs) {
+		a.Errorf("%s got notices of missed ticks for %v, want %v", team, noticed, jobs)
+	}
+	return changes
 }
 
 // receiveAlerts waits for at least n events in a queue.
