@@ -1,6 +1,7 @@
 package cdk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -45,16 +46,12 @@ type Wrapper struct {
 	Final bool
 }
 
-// Lambda's wrapper variable, and the wrapper's location in the layer.
-const (
-	execWrapper = "AWS_LAMBDA_EXEC_WRAPPER"
-	wrapperPath = "/opt/" + wrapperFile
-	wrapperFile = "solotick"
-)
+// wrapperFile is the name of the wrapper in the layer, which Lambda extracts to /opt.
+const wrapperFile = "solotick"
 
 // environment returns the variables that only wrapped functions need.
 func (w *Wrapper) environment(spec job.Spec) map[string]string {
-	env := map[string]string{execWrapper: wrapperPath, describe.Spec: describe.WriteSpec(schedule.WithInterval(spec))}
+	env := map[string]string{describe.WrapperVariable: describe.WrapperPath, describe.Spec: describe.WriteSpec(schedule.WithInterval(spec))}
 	if w.FenceDynamoDB {
 		env["SOLOTICK_FENCE"] = "dynamodb"
 	}
@@ -129,11 +126,11 @@ func unsupportedSettings(f awslambda.Function) []string {
 	var environment awscdk.IResolvable
 	jsiiruntime.Get(settings, "environment", &environment)
 	variables, _ := resolved(environment)["variables"].(map[string]any)
-	switch other := variables[execWrapper]; {
+	switch other := variables[describe.WrapperVariable]; {
 	case other == webAdapter || variables["SOLOTICK_WRAPPER"] == webAdapter:
 		reject("Wrapper does not support Lambda Web Adapter (%s), which would start the function without the lock: move the job to a function without the adapter", webAdapter)
-	case other != nil && other != wrapperPath:
-		reject("%s is already set to %v, and Lambda supports only one wrapper: set SOLOTICK_WRAPPER to that path instead, so that solotick starts your wrapper", execWrapper, other)
+	case other != nil && other != describe.WrapperPath:
+		reject("%s is already set to %v, and Lambda supports only one wrapper: set SOLOTICK_WRAPPER to that path instead, so that solotick starts your wrapper", describe.WrapperVariable, other)
 	}
 	return problems
 }
@@ -144,13 +141,7 @@ const webAdapter = "/opt/bootstrap"
 
 // language returns the function's language as the CLI displays it.
 func language(f awslambda.Function) string {
-	name := *f.Runtime().Name()
-	for prefix, language := range map[string]string{"python": "Python", "nodejs": "Node.js", "java": "Java", "ruby": "Ruby", "dotnet": ".NET"} {
-		if strings.HasPrefix(name, prefix) {
-			return language
-		}
-	}
-	return "not Go" // a container image does not declare its language
+	return cmp.Or(describe.Language(*f.Runtime().Name()), "not Go") // a container image does not declare its language
 }
 
 func fromImage(f awslambda.Function) bool {
