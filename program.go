@@ -49,7 +49,8 @@ func (p *program) read(kind describe.Kind, variable func(name, what string, into
 		_ = v.Set(set) // start reports the error
 	}
 	if d := (describe.Variable{Name: name, Kind: kind, Want: v.Want}); !slices.Contains(p.described, d) { // a job may read the same variable twice
-		p.variables, p.described = append(p.variables, v), append(p.described, d)
+		p.variables = append(p.variables, v)
+		p.described = append(p.described, d)
 	}
 	return value
 }
@@ -57,7 +58,8 @@ func (p *program) read(kind describe.Kind, variable func(name, what string, into
 // start serves invocations until the process exits. It returns an exit code only outside
 // Lambda or if the configuration is invalid.
 func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (code int) {
-	changed, err := spec, error(nil)
+	changed := spec
+	var err error
 	if numbers := os.Getenv(describe.Spec); numbers != "" {
 		if changed, err = describe.ReadSpec(spec, numbers); err != nil {
 			err = fmt.Errorf("%w; correct the variable, or unset it to use the settings compiled into the job", err)
@@ -71,7 +73,8 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 		err = errors.Join(err, errors.New("a final handler requires Partitions: set it to 1 or more"))
 	}
 	if os.Getenv(runtimeAPI) == "" {
-		if err == nil || os.Getenv(describe.File) != "" && work != nil { // the CLI validates the settings itself
+		askedByCLI := os.Getenv(describe.File) != "" && work != nil // the CLI validates the settings itself
+		if err == nil || askedByCLI {
 			return p.describe(changed, stderr)
 		}
 		return fail(stderr, spec, err)
@@ -92,7 +95,8 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 	}
 	clock.AllowDebugger()
 	options := append(app.Options(), singleton.WithFinal(p.final))
-	handler, initTime := singleton.Handler(app.Locks, changed, work, options...), time.Since(p.started)
+	handler := singleton.Handler(app.Locks, changed, work, options...)
+	initTime := time.Since(p.started)
 	var warm atomic.Bool
 	lambda.Start(func(ctx context.Context, event json.RawMessage) (singleton.Result, error) {
 		if deadline, ok := ctx.Deadline(); ok && !warm.Swap(true) {
@@ -143,7 +147,8 @@ To run it locally, use one of these commands in the module's directory:
 
 // writeDescription completes a description and writes it to a file.
 func (p *program) writeDescription(file string, d describe.Program) error {
-	d.Version, d.Variables = describe.Version, p.described
+	d.Version = describe.Version
+	d.Variables = p.described
 	text, err := json.Marshal(d)
 	if err == nil {
 		err = os.WriteFile(file, append(text, '\n'), 0o600)

@@ -39,7 +39,8 @@ func (p *program) startShared(spec job.Spec, work singleton.Work, invalid error)
 	}
 	runner.Invalid = trigger.CheckNative(os.Getenv(describe.Spec), spec)
 	clock.AllowDebugger()
-	invocations, initTime := clock.FromEnv(), p.initTime()
+	invocations := clock.FromEnv()
+	initTime := p.initTime()
 	lambda.Start(func(ctx context.Context, event json.RawMessage) (singleton.Result, error) {
 		ctx, cancel := invocations.Adopt(ctx)
 		defer cancel()

@@ -94,7 +94,8 @@ func (p *program) newRunner(variables map[string]string) *adopt.Runner {
 	}
 	own, _, errs := adopt.Resolve(variables, config, adopt.OnLambda(variables))
 	runner := &adopt.Runner{Config: config, Variables: own, Client: wiring.ClientFrom(own), Logger: wiring.RunLogger()}
-	if runner.Invalid = errors.Join(err, errors.Join(errs...), wiring.CheckOwn(variables, p.variables)); runner.Invalid == nil {
+	runner.Invalid = errors.Join(err, errors.Join(errs...), wiring.CheckOwn(variables, p.variables))
+	if runner.Invalid == nil {
 		_, runner.Invalid = runner.App(config.Settings.WithDefaults().Lease)
 	}
 	if variables[runtimeAPI] != "" && variables[describe.Spec] == "" && variables[trigger.TableVariable] == "" {

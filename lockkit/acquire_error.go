@@ -41,7 +41,8 @@ func (a *acquisition) describeHolder(err error) error {
 	now := a.t.clock.Now().Mono
 	err = fmt.Errorf("%w; last seen held by %s with token %d, no renewal seen for %s (lease %s)", err,
 		formatHolder(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
-	waited, needed := now-a.began, add(a.seen.lease, a.t.cfg.takeoverDelay)
+	waited := now - a.began
+	needed := add(a.seen.lease, a.t.cfg.takeoverDelay)
 	// The hint must also appear if the deadline equals the time needed for a takeover. The
 	// context's timer fires slightly late, so subtract one second from the measured wait.
 	if a.sawAlive || waited-time.Second > needed || !errors.Is(err, context.DeadlineExceeded) {

@@ -135,7 +135,8 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 		if o.keepTrying {
 			pause = min(pause, time.Second)
 		}
-		o.keepTrying, o.onResponse = false, logRecovery
+		o.keepTrying = false
+		o.onResponse = logRecovery
 	}
 	for {
 		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, returnFailures)...)
@@ -151,7 +152,8 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 			return nil, &ElectionError{Lock: e.name, Table: e.t.table, Err: err}
 		default:
 			now := e.t.clock.Now().Mono
-			if retries++; retries == 1 {
+			retries++
+			if retries == 1 {
 				firstFailure = now
 			}
 			if retries == 1 || now-lastLogged >= outageLogInterval {

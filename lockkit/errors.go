@@ -202,8 +202,9 @@ func mayBeApplied(err error) bool {
 	}
 	response, hasResponse := errors.AsType[*http.ResponseError](err)
 	if api := apiError(err); api != nil {
+		serverError := hasResponse && response.HTTPStatusCode() >= 500
 		// Also check the API error itself, because errors from fake clients have no HTTP status.
-		return hasResponse && response.HTTPStatusCode() >= 500 || api.ErrorFault() == smithy.FaultServer
+		return serverError || api.ErrorFault() == smithy.FaultServer
 	}
 	if _, sdk := errors.AsType[*smithy.OperationError](err); !sdk || hasResponse {
 		// The outcome is unknown after a timeout, an unreadable response or a client wrapper's

@@ -79,7 +79,8 @@ func (t *LockTable) expression(k writeKind) *expression {
 		case floorReached:
 			e.condition += " AND (attribute_not_exists(#lkf) OR #lkf >= :lkg)"
 		case floorAbove:
-			e.set, e.condition = join(setAcquire, "#lkf = :lkg + :lk1"), "("+e.condition+") AND #lkf < :lkg"
+			e.set = join(setAcquire, "#lkf = :lkg + :lk1")
+			e.condition = "(" + e.condition + ") AND #lkf < :lkg"
 		case floorNone:
 		}
 	case VerbRenew:
@@ -173,8 +174,9 @@ func (t *LockTable) updateItem(k writeKind, ext Extension, w *Write, values Item
 		}
 	}
 	returns := types.ReturnValueNone
+	extendedRelease := ext != nil && k.verb == VerbRelease
 	switch {
-	case k.verb == VerbAcquire || ext != nil && k.verb == VerbRelease:
+	case k.verb == VerbAcquire || extendedRelease:
 		returns = types.ReturnValueAllOld
 	case ext != nil:
 		returns = types.ReturnValueAllNew // lets the extension see changes by other writers

@@ -109,7 +109,8 @@ func (r *record) read(item Item) (name, expected string) {
 	owned := item[AttrOwner] != nil
 	if fence := item[AttrFence]; fence != nil || owned {
 		var err error
-		if r.token, err = attribute.Integer(fence); err != nil || r.token < 0 {
+		r.token, err = attribute.Integer(fence)
+		if err != nil || r.token < 0 {
 			return AttrFence, "a whole number from 0 to 9223372036854775807"
 		}
 	}
@@ -118,7 +119,8 @@ func (r *record) read(item Item) (name, expected string) {
 		return "", ""
 	}
 	const text = "a non-empty string while the lock is held"
-	if r.owner, _ = attribute.Text(item[AttrOwner]); r.owner == "" {
+	r.owner, _ = attribute.Text(item[AttrOwner])
+	if r.owner == "" {
 		return AttrOwner, text
 	}
 	if r.version == "" {
@@ -126,7 +128,8 @@ func (r *record) read(item Item) (name, expected string) {
 	}
 	// Accept leases above MaxLease, which other clients may write.
 	ms, _ := attribute.Integer(item[AttrLease])
-	if r.lease = milliseconds(ms); r.lease == 0 {
+	r.lease = milliseconds(ms)
+	if r.lease == 0 {
 		return AttrLease, "a positive whole number of milliseconds while the lock is held"
 	}
 	r.holder = label(item[AttrHolder])

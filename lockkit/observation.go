@@ -128,11 +128,15 @@ func (c *observationCache) put(name string, o observation, lease, now time.Durat
 // entries as fit in half of maxCacheBytes. It builds a new map because Go maps do not shrink.
 // Callers hold mu.
 func (c *observationCache) evict(now time.Duration) {
-	all, spare := c.entries, maxCacheBytes/2
-	c.entries, c.bytes, c.lastEviction = map[string]cacheEntry{}, 0, now
+	all := c.entries
+	spare := maxCacheBytes / 2
+	c.entries = map[string]cacheEntry{}
+	c.bytes = 0
+	c.lastEviction = now
 	for name, entry := range all {
 		if entry.keepUntil < now {
-			if spare -= entry.bytes; spare < 0 {
+			spare -= entry.bytes
+			if spare < 0 {
 				continue
 			}
 		}

@@ -65,26 +65,35 @@ func (p *polling) offset() time.Duration {
 // observe records a poll result that was received at the given time. It reports whether the
 // record version changed since the previous poll.
 func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
-	first, age := p.version == "", now.Wall-r.sent
+	first := p.version == ""
+	age := now.Wall - r.sent
 	changed = !first && r.version != p.version
-	p.ownerChanged, p.owner = !first && r.owner != p.owner, r.owner
+	p.ownerChanged = !first && r.owner != p.owner
+	p.owner = r.owner
 	switch {
 	case first:
 	case !changed:
 		p.missed = p.strategy != strategyNone
 	case r.lease != p.lease:
 		// The lease duration changed, and the renewal interval with it. Discard the estimate.
-		p.low, p.high, p.missed = 0, 0, false
+		p.low = 0
+		p.high = 0
+		p.missed = false
 	default:
-		p.clockWrong = p.clockWrong || p.stamp != 0 && (p.missed || p.strategy == strategyTimestamp && age >= p.lease/3)
+		polledLate := p.strategy == strategyTimestamp && age >= p.lease/3
+		mispredicted := p.stamp != 0 && (p.missed || polledLate)
+		p.clockWrong = p.clockWrong || mispredicted
 		p.updateEstimate(now.Mono)
 		p.missed = false
 	}
-	if p.lastPoll = p.planned; first {
+	p.lastPoll = p.planned
+	if first {
 		p.lastPoll = now.Mono
 	}
 	if first || changed {
-		p.version, p.lease, p.stamp = r.version, r.lease, 0
+		p.version = r.version
+		p.lease = r.lease
+		p.stamp = 0
 		if age >= 0 && age <= r.lease/2 {
 			p.stamp = r.sent
 		}
@@ -115,17 +124,21 @@ func (p *polling) updateEstimate(now time.Duration) {
 // earlier.
 func (p *polling) next(now clock.Instant) time.Duration {
 	if p.interval > 0 {
-		p.strategy, p.planned = strategyNone, now.Mono+time.Duration((0.5+0.5*p.random())*float64(p.interval))
+		p.strategy = strategyNone
+		p.planned = now.Mono + time.Duration((0.5+0.5*p.random())*float64(p.interval))
 		return p.planned
 	}
 	third := p.lease / 3
 	switch {
 	case p.high != 0 && (p.clockWrong || p.stamp == 0):
-		p.strategy, p.planned = strategyEstimate, p.afterEstimate(now.Mono)
+		p.strategy = strategyEstimate
+		p.planned = p.afterEstimate(now.Mono)
 	case p.stamp != 0:
-		p.strategy, p.planned = strategyTimestamp, p.afterStamp(now)
+		p.strategy = strategyTimestamp
+		p.planned = p.afterStamp(now)
 	default:
-		p.strategy, p.planned = strategyNone, now.Mono+third
+		p.strategy = strategyNone
+		p.planned = now.Mono + third
 	}
 	if latest := now.Mono + min(third, maxPollInterval); p.planned > latest {
 		if p.planned-latest > p.offset() {
@@ -146,7 +159,8 @@ func (p *polling) next(now clock.Instant) time.Duration {
 // not expected to see a renewal, so it never sets p.missed.
 func (p *polling) advance(now, d time.Duration) time.Duration {
 	if d > 0 && d < p.planned-now {
-		p.strategy, p.planned = strategyNone, now+d
+		p.strategy = strategyNone
+		p.planned = now + d
 	}
 	return p.planned
 }

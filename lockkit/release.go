@@ -53,7 +53,8 @@ func (l *Lease) Release(ctx context.Context) error {
 		l.resumeHeartbeat()
 	default:
 		_ = l.end(ReasonReleased, "", nil)
-		l.released, l.releaseErr = true, err
+		l.released = true
+		l.releaseErr = err
 	}
 	return l.wrap("release", err)
 }
@@ -143,7 +144,8 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 // resolveRelease determines the outcome of a rejected release from the current item.
 func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 	r, err := decode(item)
-	if err == nil && r.exists && (r.owner != l.owner || r.token != l.token) && l.alreadyReleased(w, item, &r) {
+	notOurs := err == nil && r.exists && (r.owner != l.owner || r.token != l.token)
+	if notOurs && l.alreadyReleased(w, item, &r) {
 		l.wrote(w, item)
 		return releaseFinal, nil
 	}

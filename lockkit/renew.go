@@ -85,10 +85,12 @@ func (l *Lease) heartbeat() {
 	if err == nil {
 		return
 	}
-	if now = l.t.clock.Now(); l.check(now) != nil {
+	now = l.t.clock.Now()
+	if l.check(now) != nil {
 		return
 	}
-	if pause := l.scheduleRetry(now, err); !interrupted {
+	pause := l.scheduleRetry(now, err)
+	if !interrupted {
 		l.t.log(l.acquired, l.name, eventRenewalFailed, "error", err, "again_in", pause, "token", l.token)
 	}
 }
@@ -128,7 +130,8 @@ func (l *Lease) scheduleRetry(now clock.Instant, err error) time.Duration {
 
 // renew sends one renewal and handles the response. Callers hold l.writeSlot.
 func (l *Lease) renew(ctx context.Context) error {
-	version, sent := rand.Text(), l.t.clock.Now()
+	version := rand.Text()
+	sent := l.t.clock.Now()
 	w := l.newWrite(VerbRenew, sent)
 	in, err := l.buildRequest(&w, version)
 	if err != nil {
@@ -169,7 +172,8 @@ func (l *Lease) buildRequest(w *Write, version string) (*dynamodb.UpdateItemInpu
 	k := writeKind{verb: VerbRelease, noTTL: l.noTTL}
 	if w.Verb != VerbRelease {
 		k.verb = VerbRenew // VerbTransact uses the same expression as a renewal
-		values[":lkv"], values[":lka"] = attribute.String(version), stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
+		values[":lkv"] = attribute.String(version)
+		values[":lka"] = stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
 	}
 	k.versions = len(l.versions)
 	for i := range l.versions {
@@ -193,7 +197,8 @@ func (l *Lease) resolveRenewal(w *Write, version string, item Item, responseLost
 	if ended != nil {
 		return ended
 	}
-	if found == version || responseLost && l.ext != nil && l.ext.Landed(*w, item) {
+	askExtension := responseLost && l.ext != nil
+	if found == version || (askExtension && l.ext.Landed(*w, item)) {
 		l.wrote(w, item)
 		return nil
 	}
@@ -249,7 +254,8 @@ func (l *Lease) confirm(version string) *EndedError {
 		l.sent = sent
 	}
 	l.versions.confirm(version)
-	l.failures, l.failure = 0, nil
+	l.failures = 0
+	l.failure = nil
 	l.schedule(now, l.untilRenewal(now))
 	return nil
 }

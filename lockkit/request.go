@@ -82,8 +82,10 @@ type retrier struct {
 // for transaction conflicts, which indicate only a concurrent write and not an outage.
 func (r *retrier) retry(ctx context.Context, c clock.Clock, err error) bool {
 	r.attempts++
-	return ctx.Err() == nil && transient(err) && (r.attempts < 4 || r.attempts < 8 && conflict(err)) &&
-		r.delay.wait(ctx, c, 200*time.Millisecond)
+	retriesConflict := r.attempts < 8 && conflict(err)
+	hasAttemptsLeft := r.attempts < 4 || retriesConflict
+	mayRetry := ctx.Err() == nil && transient(err) && hasAttemptsLeft
+	return mayRetry && r.delay.wait(ctx, c, 200*time.Millisecond)
 }
 
 // backoff is the delay between attempts. It starts at 50 ms and doubles.
@@ -173,7 +175,8 @@ func (e *unsentError) Unwrap() []error { return []error{errNoConnection, e.err} 
 // ctxError returns ctx.Err(). If ctx was canceled with a custom cause, the result also wraps that
 // cause.
 func ctxError(ctx context.Context) error {
-	err, cause := ctx.Err(), context.Cause(ctx)
+	err := ctx.Err()
+	cause := context.Cause(ctx)
 	if err == nil || errors.Is(cause, err) {
 		return err
 	}

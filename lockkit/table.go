@@ -144,7 +144,9 @@ func New(client Client, table string, opts ...Option) (*LockTable, error) {
 	t := &LockTable{client: client, table: table, clock: clock.FromEnv(), random: rand.Float64}
 	t.cache.entries = map[string]cacheEntry{}
 	c := &t.cfg
-	c.partitionKey, c.sortKey, c.margin = "pk", "sk", 0.1
+	c.partitionKey = "pk"
+	c.sortKey = "sk"
+	c.margin = 0.1
 	for _, o := range opts {
 		o(c)
 	}

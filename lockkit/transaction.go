@@ -201,7 +201,8 @@ func (l *Lease) buildTransaction(ctx context.Context, tx *transaction, now clock
 				return retryableError{err}
 			}
 		}
-		p.version, p.w = rand.Text(), l.newWrite(VerbTransact, now)
+		p.version = rand.Text()
+		p.w = l.newWrite(VerbTransact, now)
 		renewal, err := l.buildRequest(&p.w, p.version)
 		if err != nil {
 			return err
@@ -257,7 +258,8 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 	default:
 		return cancelled
 	}
-	item, err := cancelled.CancellationReasons[0].Item, error(nil)
+	item := cancelled.CancellationReasons[0].Item
+	var err error
 	if len(item) == 0 {
 		item, err = l.t.read(ctx, l.name, readTimeout, l.requests)
 	}
@@ -302,11 +304,13 @@ func (p *pending) serialize(ctx context.Context, in middleware.SerializeInput, n
 	}
 	var err error
 	if p.body == nil {
-		if p.body, err = io.ReadAll(request.GetStream()); err != nil {
+		p.body, err = io.ReadAll(request.GetStream())
+		if err != nil {
 			return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("save the transaction's request body: %w", err)
 		}
 	}
-	if in.Request, err = request.SetStream(bytes.NewReader(p.body)); err != nil {
+	in.Request, err = request.SetStream(bytes.NewReader(p.body))
+	if err != nil {
 		return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("set the transaction's request body: %w", err)
 	}
 	return next.HandleSerialize(ctx, in)

@@ -135,7 +135,8 @@ func (g *Graph) wait(n *node, tick time.Time) wait {
 		if w.length == 0 {
 			w.on = up
 		}
-		if w.length += next.Sub(tick); w.length > longest.length {
+		w.length += next.Sub(tick)
+		if w.length > longest.length {
 			longest = w
 		}
 	}

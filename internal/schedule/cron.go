@@ -143,12 +143,14 @@ func (c cron) longest() time.Duration {
 	var before time.Time
 	days := 0
 	for date := range c.dates(searchStart) {
-		if days++; days > maxDays {
+		days++
+		if days > maxDays {
 			break
 		}
 		ahead := offset(date.Add(-day), c.location)
 		if ahead == offset(date.Add(day-ahead), c.location) { // no clock change on this day
-			first, ends := date.Add(times[0]-ahead), date.Add(times[len(times)-1]-ahead)
+			first := date.Add(times[0] - ahead)
+			ends := date.Add(times[len(times)-1] - ahead)
 			longest = max(longest, within, since(before, first))
 			before = ends
 			continue

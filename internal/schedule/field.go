@@ -46,7 +46,9 @@ func (f field) values(list string) ([]int, error) {
 func (f field) item(text string) ([]int, error) {
 	span, steps, stepped := strings.Cut(text, "/")
 	from, to, ranged := strings.Cut(span, "-")
-	first, last, step := f.min, f.max, 1
+	first := f.min
+	last := f.max
+	step := 1
 	var err error
 	if span != "*" {
 		if first, err = f.value(from); err != nil {
@@ -63,11 +65,13 @@ func (f field) item(text string) ([]int, error) {
 		if span != "*" && f.name == minutes.name { // EventBridge accepts 0/60 as minutes, but rejects */60
 			longest++
 		}
-		if step, err = number(steps); err != nil || step > longest {
+		step, err = number(steps)
+		if err != nil || step > longest {
 			return nil, f.errorf("invalid step in %.40q: must be a number up to %d", text, f.max)
 		}
 	}
-	if span != "*" && (!ranged && !stepped || step == 0) {
+	plainValue := !ranged && !stepped
+	if span != "*" && (plainValue || step == 0) {
 		last = first
 	}
 	if last < first && f.unbounded {
@@ -96,7 +100,8 @@ func (f field) value(text string) (int, error) {
 		}
 	}
 	n, err := number(text)
-	if err == nil && (f.unbounded || f.min <= n && n <= f.max) {
+	inRange := f.min <= n && n <= f.max
+	if err == nil && (f.unbounded || inRange) {
 		return n, nil
 	}
 	names := ""
@@ -175,7 +180,8 @@ func dayOfMonth(item string) (dayRule, error) {
 	case !fromLast:
 		n, err = daysOfMonth.value(text)
 	case ok:
-		if n, err = number(before); err != nil || n >= daysOfMonth.max {
+		n, err = number(before)
+		if err != nil || n >= daysOfMonth.max {
 			err = daysOfMonth.errorf("invalid value %.40q: must be L-1 to L-30", item)
 		}
 	case back != "":

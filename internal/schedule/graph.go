@@ -78,12 +78,15 @@ func (e unknownError) Error() string {
 // the jobs after it are invalid, so no example forms a cycle.
 func (g *Graph) examples() string {
 	const maxLength = 200
-	text, separator := "", ", such as "
+	text := ""
+	separator := ", such as "
 	for _, name := range g.usable {
-		if name = cmp.Or(g.Spelling[name], name); len(text)+len(name) > maxLength {
+		name = cmp.Or(g.Spelling[name], name)
+		if len(text)+len(name) > maxLength {
 			break
 		}
-		text, separator = text+separator+name, ", "
+		text += separator + name
+		separator = ", "
 	}
 	return text
 }
@@ -93,19 +96,23 @@ func (g *Graph) visit(n *node, path []string) {
 		return
 	}
 	path = append(path, n.Name)
-	n.visited, n.depth = true, len(path)
+	n.visited = true
+	n.depth = len(path)
 	defer func() { n.depth = 0 }()
 	if n.Schedule != "" {
 		n.times, _ = Parse(n.Schedule, n.TimeZone) // the caller reports an invalid schedule
-		n.source, n.longest = n, n.times.Longest()
+		n.source = n
+		n.longest = n.times.Longest()
 	}
 	n.late = n.FinishWithin
 	for _, name := range n.Upstream() {
-		if n.invalid = g.checkName(name, path); n.invalid != nil {
+		n.invalid = g.checkName(name, path)
+		if n.invalid != nil {
 			return
 		}
 		up := g.nodes[name]
-		if g.visit(up, path); up.invalid != nil {
+		g.visit(up, path)
+		if up.invalid != nil {
 			n.invalid = up.invalid
 			return
 		}
@@ -136,13 +143,17 @@ func (n *node) add(up *node) {
 	if up.Schedule != "" && !n.sameCron(up) {
 		slack += up.longest
 	}
-	if n.slack = max(n.slack, slack); n.Schedule != "" {
+	n.slack = max(n.slack, slack)
+	if n.Schedule != "" {
 		return
 	}
-	n.source, n.longest = cmp.Or(n.source, up.source), max(n.longest, up.longest)
-	n.several, n.differs = n.several || up.several, cmp.Or(n.differs, up.differs)
+	n.source = cmp.Or(n.source, up.source)
+	n.longest = max(n.longest, up.longest)
+	n.several = n.several || up.several
+	n.differs = cmp.Or(n.differs, up.differs)
 	if up.source != n.source {
-		if n.several = true; !n.source.sameCron(up.source) {
+		n.several = true
+		if !n.source.sameCron(up.source) {
 			n.differs = up.source
 		}
 	}

@@ -86,7 +86,8 @@ func Parse(text, zone string) (Schedule, error) {
 func suggestZone(zone string) string {
 	name := []byte(strings.ToLower(strings.ReplaceAll(strings.TrimSpace(zone), " ", "_")))
 	for i, letter := range name {
-		if 'a' <= letter && letter <= 'z' && (i == 0 || name[i-1] == '/' || name[i-1] == '_') {
+		startsWord := i == 0 || name[i-1] == '/' || name[i-1] == '_'
+		if 'a' <= letter && letter <= 'z' && startsWord {
 			name[i] = letter - 'a' + 'A'
 		}
 	}

@@ -39,7 +39,8 @@ func (r *batchGetRequest) size() (n int) {
 func firstTable[V any](requests map[string]V) string {
 	first := ""
 	for name := range requests {
-		if name = tableName(name); first == "" || name < first {
+		name = tableName(name)
+		if first == "" || name < first {
 			first = name
 		}
 	}
@@ -107,7 +108,8 @@ func (out *batchGetResponse) collect(db *DB, name string, want *batchKeys) (unit
 		}
 		seen[id] = true
 		out.bytes += whole.size()
-		if out.remaining--; out.remaining < 0 || out.bytes > maxBatchBytes {
+		out.remaining--
+		if out.remaining < 0 || out.bytes > maxBatchBytes {
 			rest := *want
 			rest.Keys = want.Keys[i:]
 			out.UnprocessedKeys[name] = &rest
@@ -160,7 +162,8 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 	if err := r.checkCapacity(); err != nil {
 		return nil, err
 	}
-	total, empty := r.size(), false
+	total := r.size()
+	empty := false
 	for _, actions := range r.RequestItems {
 		empty = empty || len(actions) == 0
 	}

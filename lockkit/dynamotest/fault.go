@@ -144,7 +144,8 @@ func (l *faultList) take(r FaultRequest) Fault {
 			continue
 		}
 		if a.left > 0 {
-			if a.left--; a.left == 0 {
+			a.left--
+			if a.left == 0 {
 				l.drop(a)
 			}
 		}

@@ -34,7 +34,8 @@ func (k keySchema) attributes() []keyAttribute {
 
 // has reports whether an attribute is part of the key.
 func (k keySchema) has(name string) bool {
-	return name == k.partition.name || k.hasSort() && name == k.sort.name
+	isSortKey := k.hasSort() && name == k.sort.name
+	return name == k.partition.name || isSortKey
 }
 
 // of returns the key of an item.
@@ -196,7 +197,8 @@ func (k keySchema) checkCondition(e expr) (partition value, within keyRange, err
 			}
 			partition = values[0]
 		case k.hasSort() && name == k.sort.name:
-			attribute, within = k.sort, keyRange{operator, values}
+			attribute = k.sort
+			within = keyRange{operator, values}
 		default:
 			missing := k.partition.name
 			if seen[missing] && k.hasSort() {
@@ -274,7 +276,9 @@ func keyPart(e expr) (name, operator string, values []value, err error) {
 }
 
 func checkKeyValues(a keyAttribute, operator string, values []value) error {
-	if slices.ContainsFunc(values, func(v value) bool { return v.kind != a.kind }) || operator == "begins_with" && a.kind == kindNumber {
+	wrongKind := slices.ContainsFunc(values, func(v value) bool { return v.kind != a.kind })
+	prefixOfNumber := operator == "begins_with" && a.kind == kindNumber
+	if wrongKind || prefixOfNumber {
 		return invalidParameter("Condition parameter type does not match schema type")
 	}
 	for _, v := range values {

@@ -85,9 +85,14 @@ func scanWhile(s string, i int, in func(byte) bool) int {
 	return i
 }
 
-func isSpace(c byte) bool  { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
-func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
-func isLetter(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' }
+func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+func isLetter(c byte) bool {
+	lower := c >= 'a' && c <= 'z'
+	upper := c >= 'A' && c <= 'Z'
+	return lower || upper
+}
 
 // isNamePart reports whether c may follow the first letter of a name.
 func isNamePart(c byte) bool { return isLetter(c) || isDigit(c) || c == '_' }

@@ -44,13 +44,15 @@ func newBinder(parsed *parseCache, p placeholders, hasExpression bool) (*binder,
 				return nil, validation("ExpressionAttributeNames contains invalid value: %s for key %s", dynamojson.ErrEmptyName, alias)
 			}
 		}
-		b.names, b.usedNames = p.ExpressionAttributeNames, make(map[string]bool, len(p.ExpressionAttributeNames))
+		b.names = p.ExpressionAttributeNames
+		b.usedNames = make(map[string]bool, len(p.ExpressionAttributeNames))
 	}
 	if p.ExpressionAttributeValues != nil {
 		if err := checkPlaceholders("ExpressionAttributeValues", ':', p.ExpressionAttributeValues, hasExpression); err != nil {
 			return nil, err
 		}
-		b.values, b.usedValues = make(map[string]value, len(p.ExpressionAttributeValues)), make(map[string]bool, len(p.ExpressionAttributeValues))
+		b.values = make(map[string]value, len(p.ExpressionAttributeValues))
+		b.usedValues = make(map[string]bool, len(p.ExpressionAttributeValues))
 		for name, wv := range p.ExpressionAttributeValues {
 			v, err := (*wireValue)(wv).decode(1)
 			if err != nil {
@@ -246,11 +248,13 @@ func (b *binder) bindUpdate(u updateExpr) (expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		actions[i], targets[i] = action{verb: a.verb, target: target}, target
+		actions[i] = action{verb: a.verb, target: target}
+		targets[i] = target
 		if a.value == nil {
 			continue
 		}
-		if actions[i].value, err = b.bind(a.value); err != nil {
+		actions[i].value, err = b.bind(a.value)
+		if err != nil {
 			return nil, err
 		}
 		if err := checkAction(actions[i]); err != nil {

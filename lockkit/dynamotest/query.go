@@ -188,10 +188,12 @@ func (r *readRequest) useIndex(plan *readPlan) error {
 	if r.ConsistentRead && !x.local {
 		return validation("Consistent reads are not supported on global secondary indexes")
 	}
-	plan.key, plan.items = x.key, x.items
+	plan.key = x.key
+	plan.items = x.items
 	// Unlike a global index, a local index can return attributes that it does not project, because
 	// DynamoDB fetches them from the table.
-	if x.local && (r.Select == "ALL_ATTRIBUTES" || plan.paths != nil) || x.project == nil {
+	fetchesFromTable := x.local && (r.Select == "ALL_ATTRIBUTES" || plan.paths != nil)
+	if fetchesFromTable || x.project == nil {
 		return nil
 	}
 	if r.Select == "ALL_ATTRIBUTES" {
@@ -283,7 +285,8 @@ func (plan *readPlan) page(r readRequest, items iter.Seq[item]) *pageResponse {
 			out.Count++
 			out.Items = append(out.Items, project(it, plan.paths))
 		}
-		if r.Limit != nil && out.ScannedCount >= *r.Limit || bytes > maxPage {
+		reachedLimit := r.Limit != nil && out.ScannedCount >= *r.Limit
+		if reachedLimit || bytes > maxPage {
 			out.LastEvaluatedKey = plan.pageKey(it)
 			break
 		}

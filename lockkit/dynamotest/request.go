@@ -64,7 +64,8 @@ func (l *requestLog) add(r Request) *Request {
 func (l *requestLog) finish(r *Request, code string, applied bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r.Error, r.Applied = code, applied
+	r.Error = code
+	r.Applied = applied
 }
 
 // Requests returns a copy of the request log, oldest first. The log holds the last 100,000
@@ -86,7 +87,9 @@ func (db *DB) ResetRequests() {
 	l := &db.log
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.seq, l.entries, l.oldest = 0, nil, 0
+	l.seq = 0
+	l.entries = nil
+	l.oldest = 0
 }
 
 // call is a decoded request for one DynamoDB operation.
@@ -284,7 +287,8 @@ type errorBody struct {
 func (e *serviceError) body() []byte {
 	b := errorBody{Type: namespace(e.code) + e.code, Message: e.message, Item: e.item, Reasons: e.reasons}
 	if e.reasons != nil {
-		b.Message, b.CanceledMessage = "", e.message
+		b.Message = ""
+		b.CanceledMessage = e.message
 	}
 	body, err := json.Marshal(b)
 	if err != nil { // unreachable: all fields are encodable

@@ -109,7 +109,9 @@ func checkName(at, name string) error {
 // key reads the key schema of the table or of an index.
 func (r *createTableRequest) key(elements []keyElement) (keySchema, error) {
 	var k keySchema
-	if len(elements) == 0 || len(elements) > 2 || elements[0].KeyType != "HASH" || len(elements) == 2 && elements[1].KeyType != "RANGE" {
+	wrongCount := len(elements) == 0 || len(elements) > 2
+	wrongSortKey := len(elements) == 2 && elements[1].KeyType != "RANGE"
+	if wrongCount || elements[0].KeyType != "HASH" || wrongSortKey {
 		return k, validation("Invalid KeySchema: The first KeySchemaElement is not a HASH key type, or the second is not a RANGE key type")
 	}
 	for i, e := range elements {
@@ -333,7 +335,8 @@ func (r *listTablesRequest) tableName() string { return "" }
 func (r *listTablesRequest) run(db *DB) (any, error) {
 	limit := maxListed
 	if r.Limit != nil {
-		if limit = *r.Limit; limit < 1 || limit > maxListed {
+		limit = *r.Limit
+		if limit < 1 || limit > maxListed {
 			return nil, validation("1 validation error detected: Value '%d' at 'limit' failed to satisfy constraint: Member must have value between 1 and %d", limit, maxListed)
 		}
 	}

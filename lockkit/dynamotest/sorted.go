@@ -20,7 +20,8 @@ type sortedList[T any] struct {
 type position struct{ chunk, offset int }
 
 func (p position) before(q position) bool {
-	return p.chunk < q.chunk || p.chunk == q.chunk && p.offset < q.offset
+	earlierInChunk := p.chunk == q.chunk && p.offset < q.offset
+	return p.chunk < q.chunk || earlierInChunk
 }
 
 func (l *sortedList[T]) end() position { return position{chunk: len(l.chunks)} }
@@ -49,7 +50,8 @@ func (l *sortedList[T]) insert(p position, element T) {
 	}
 	chunk := slices.Insert(l.chunks[p.chunk], p.offset, element)
 	l.chunks[p.chunk] = chunk
-	if half := len(chunk) / 2; len(chunk) > maxChunk {
+	if len(chunk) > maxChunk {
+		half := len(chunk) / 2
 		l.chunks = slices.Replace(l.chunks, p.chunk, p.chunk+1, slices.Clone(chunk[:half]), slices.Clone(chunk[half:]))
 	}
 }

@@ -229,7 +229,8 @@ func (r *transactWriteRequest) changes(db *DB) ([]change, error) {
 		if seen[id] {
 			return nil, validation("Transaction request cannot include multiple operations on one item")
 		}
-		changes[i], seen[id] = c, true
+		changes[i] = c
+		seen[id] = true
 	}
 	return changes, nil
 }
@@ -248,7 +249,8 @@ func (t *table) itemID(key item) string {
 func computeAll(changes []change) ([]item, error) {
 	after := make([]item, len(changes))
 	reasons := noReasons(len(changes))
-	rejected, bytes := false, 0
+	rejected := false
+	bytes := 0
 	for i, c := range changes {
 		before, next, err := c.compute()
 		if err != nil {

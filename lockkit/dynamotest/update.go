@@ -216,10 +216,17 @@ func checkParent(target path, old item) error {
 		return nil
 	}
 	parent, ok := target[:len(target)-1].find(old)
-	if last := target[len(target)-1]; !ok || last.isIndex != (parent.kind == kindList) || !last.isIndex && parent.kind != kindMap {
+	if !ok || wrongContainer(parent, target[len(target)-1].isIndex) {
 		return errUpdatePath
 	}
 	return nil
+}
+
+// wrongContainer reports whether a step of a path cannot apply to v. An index needs a list, and a
+// name needs a map.
+func wrongContainer(v value, isIndex bool) bool {
+	nameOutsideMap := !isIndex && v.kind != kindMap
+	return isIndex != (v.kind == kindList) || nameOutsideMap
 }
 
 // add applies ADD to an existing attribute.
@@ -339,7 +346,7 @@ func (e edit) applyIn(v value, rest path) (value, error) {
 		}
 		return v.withChild(s, changed), nil
 	}
-	if s.isIndex != (v.kind == kindList) || !s.isIndex && v.kind != kindMap {
+	if wrongContainer(v, s.isIndex) {
 		return v, errUpdatePath
 	}
 	if e.remove {

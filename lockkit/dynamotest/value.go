@@ -203,7 +203,8 @@ func isDecimal(text string) bool {
 		return false
 	}
 	exponent = unsigned(exponent)
-	return !hasExponent || exponent != "" && isDigits(exponent)
+	validExponent := exponent != "" && isDigits(exponent)
+	return !hasExponent || validExponent
 }
 
 func unsigned(text string) string {
@@ -276,7 +277,8 @@ func (n number) size() int {
 	if n.dec.IsZero() {
 		return 1
 	}
-	whole, fraction := int(n.dec.NumDigits()), 0
+	whole := int(n.dec.NumDigits())
+	fraction := 0
 	if n.dec.Exponent < 0 {
 		fraction = min(whole, -int(n.dec.Exponent))
 		whole -= fraction

@@ -36,7 +36,7 @@ func endOfWord(update string, at int) int {
 	end := at
 	for end < len(update) && isWordChar(update[end]) {
 		end++
-		if end < len(update) && (update[end] == '#' && update[end-1] != '.' || update[end] == ':') {
+		if end < len(update) && startsPlaceholder(update[end-1], update[end]) {
 			break // "SET#a" is valid without a space
 		}
 	}
@@ -46,7 +46,8 @@ func endOfWord(update string, at int) int {
 // assigns reports whether an update expression modifies an attribute or a path inside it. The
 // target of an action is the first path after a clause keyword or a top-level comma.
 func assigns(update, attribute string, names map[string]string) bool {
-	target, depth := false, 0
+	target := false
+	depth := 0
 	for at := 0; at < len(update); {
 		switch c := update[at]; {
 		case isWordChar(c):
@@ -81,11 +82,21 @@ func assigns(update, attribute string, names map[string]string) bool {
 	return false
 }
 
+// startsPlaceholder reports whether c begins a new word, which is an alias or a value's
+// placeholder. An alias after a dot continues the path.
+func startsPlaceholder(previous, c byte) bool {
+	startsAlias := c == '#' && previous != '.'
+	return startsAlias || c == ':'
+}
+
 // isWordChar reports whether a character can be part of a keyword, a path, an alias or a
 // placeholder.
 func isWordChar(c byte) bool {
-	return c == '#' || c == ':' || c == '_' || c == '.' || c == '-' ||
-		'0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z'
+	punctuation := strings.IndexByte("#:_.-", c) >= 0
+	digit := '0' <= c && c <= '9'
+	upper := 'A' <= c && c <= 'Z'
+	lower := 'a' <= c && c <= 'z'
+	return punctuation || digit || upper || lower
 }
 
 // inParentheses parenthesizes an expression unless it is already parenthesized. DynamoDB

@@ -50,8 +50,10 @@ func (i Item) Update(in *dynamodb.UpdateItemInput) (*dynamodb.UpdateItemInput, e
 		return nil, err
 	}
 	out := *in
-	out.UpdateExpression, out.ConditionExpression = &w.update, &w.condition
-	out.ExpressionAttributeNames, out.ExpressionAttributeValues = w.names, w.values
+	out.UpdateExpression = &w.update
+	out.ConditionExpression = &w.condition
+	out.ExpressionAttributeNames = w.names
+	out.ExpressionAttributeValues = w.values
 	out.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
 	return &out, nil
 }
@@ -65,8 +67,10 @@ func (i Item) Put(in *dynamodb.PutItemInput) (*dynamodb.PutItemInput, error) {
 		return nil, err
 	}
 	out := *in
-	out.Item, out.ConditionExpression = item, &w.condition
-	out.ExpressionAttributeNames, out.ExpressionAttributeValues = w.names, w.values
+	out.Item = item
+	out.ConditionExpression = &w.condition
+	out.ExpressionAttributeNames = w.names
+	out.ExpressionAttributeValues = w.values
 	out.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
 	return &out, nil
 }
@@ -78,8 +82,10 @@ func (i Item) TransactUpdate(in types.Update) (types.TransactWriteItem, error) {
 	if err != nil {
 		return types.TransactWriteItem{}, err
 	}
-	in.UpdateExpression, in.ConditionExpression = &w.update, &w.condition
-	in.ExpressionAttributeNames, in.ExpressionAttributeValues = w.names, w.values
+	in.UpdateExpression = &w.update
+	in.ConditionExpression = &w.condition
+	in.ExpressionAttributeNames = w.names
+	in.ExpressionAttributeValues = w.values
 	in.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
 	return types.TransactWriteItem{Update: &in}, nil
 }
@@ -91,8 +97,10 @@ func (i Item) TransactPut(in types.Put) (types.TransactWriteItem, error) {
 	if err != nil {
 		return types.TransactWriteItem{}, err
 	}
-	in.Item, in.ConditionExpression = item, &w.condition
-	in.ExpressionAttributeNames, in.ExpressionAttributeValues = w.names, w.values
+	in.Item = item
+	in.ConditionExpression = &w.condition
+	in.ExpressionAttributeNames = w.names
+	in.ExpressionAttributeValues = w.values
 	in.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
 	return types.TransactWriteItem{Put: &in}, nil
 }
@@ -164,14 +172,16 @@ func (i Item) guard(update, condition string, names map[string]string, values at
 		_, taken := values[alias]
 		return taken || strings.Contains(update, alias) || strings.Contains(condition, alias)
 	})
-	w.names, w.values = maps.Clone(names), maps.Clone(values)
+	w.names = maps.Clone(names)
+	w.values = maps.Clone(values)
 	if w.names == nil {
 		w.names = map[string]string{}
 	}
 	if w.values == nil {
 		w.values = attributes{}
 	}
-	w.names[name], w.values[value] = i.attribute(), i.mark()
+	w.names[name] = i.attribute()
+	w.values[value] = i.mark()
 	// If the stored token is not a number, this comparison is false and DynamoDB rejects the
 	// write. Item.Refused then reports the invalid attribute.
 	w.condition = "(attribute_not_exists(" + name + ") OR " + name + " <= " + value + ")"

@@ -33,10 +33,12 @@ func errorType(err error) string {
 	}](err); ok && timeout.Timeout() {
 		return "timeout"
 	}
-	if canceled, ok := errors.AsType[interface {
+	canceled, ok := errors.AsType[interface {
 		error
 		CanceledError() bool
-	}](err); errors.Is(err, context.Canceled) || ok && canceled.CanceledError() {
+	}](err)
+	canceledInSDK := ok && canceled.CanceledError()
+	if errors.Is(err, context.Canceled) || canceledInSDK {
 		return "canceled"
 	}
 	return innermost(err)
@@ -54,7 +56,8 @@ func innermost(err error) string {
 		}
 		switch wrapper := err.(type) { //nolint:errorlint // this walks the chain itself
 		case interface{ Unwrap() []error }:
-			if err = nil; len(wrapper.Unwrap()) > 0 {
+			err = nil
+			if len(wrapper.Unwrap()) > 0 {
 				err = wrapper.Unwrap()[0]
 			}
 		default:

@@ -28,7 +28,8 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	if lease < time.Millisecond {
 		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: invalid lease %s: must be at least 1ms", name, table, lease)
 	}
-	owner, now := rand.Text(), time.Now().UnixMilli()
+	owner := rand.Text()
+	now := time.Now().UnixMilli()
 	w := newLockWrite()
 	w.set(lockkit.AttrType, attribute.String("LOCK"))
 	w.set(lockkit.AttrOwner, attribute.String(owner))
@@ -36,7 +37,8 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	w.set(lockkit.AttrLease, attribute.Number(lease.Milliseconds()))
 	w.set(lockkit.AttrAt, &types.AttributeValueMemberM{Value: lockkit.Item{"owner": attribute.String(owner), "ms": attribute.Number(now)}})
 	w.assign(lockkit.AttrFence, "if_not_exists(#"+lockkit.AttrFence+", :base) + :one")
-	w.values[":base"], w.values[":one"] = attribute.Number(now), attribute.Number(1)
+	w.values[":base"] = attribute.Number(now)
+	w.values[":one"] = attribute.Number(1)
 	if label == "" {
 		w.drop(lockkit.AttrHolder)
 	} else {

@@ -134,7 +134,8 @@ func acquirer(in *dynamodb.UpdateItemInput) (owner string, ok bool) {
 		if !isMap || m.Value["ms"] == nil {
 			continue
 		}
-		if owner, _ = attribute.Text(m.Value["owner"]); owner != "" {
+		owner, _ = attribute.Text(m.Value["owner"])
+		if owner != "" {
 			return owner, true
 		}
 	}

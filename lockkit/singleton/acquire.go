@@ -54,7 +54,8 @@ func (inv *invocation) acquire(ctx context.Context, claim plan.Claim, res *Resul
 		c.timeout.Stop()
 	}
 	if err == nil {
-		res.Token, res.Takeover = lease.Token(), takeover(lease, ext.found)
+		res.Token = lease.Token()
+		res.Takeover = takeover(lease, ext.found)
 		return &turn{lease: lease, ext: ext, claim: claim, found: ext.found, record: ext.record}, verdict{}
 	}
 	// A declined or early tick would not have run anyway, so any observed holder is not relevant.
@@ -67,7 +68,8 @@ func (inv *invocation) acquire(ctx context.Context, claim plan.Claim, res *Resul
 	// Report the holder's start time, because later runs overwrite it on the item and operators
 	// need it to explain a skipped tick.
 	run, _ := holderRun(c.holder)
-	res.Holder, res.HeldSince = c.holder.Holder, run.Started
+	res.Holder = c.holder.Holder
+	res.HeldSince = run.Started
 	switch {
 	case ctx.Err() != nil && !errors.Is(context.Cause(bounded), ErrOutOfTime):
 		return nil, verdict{OutOfTime, fmt.Errorf("canceled while waiting for the lock: %w", err)}
@@ -121,7 +123,8 @@ func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool
 		return true
 	}
 	if c.lease == 0 {
-		c.seen, c.lease = time.Now(), min(s.Lease, maxLease)
+		c.seen = time.Now()
+		c.lease = min(s.Lease, maxLease)
 		if !c.policy.patient() {
 			c.timeout = c.clock.AfterFunc(c.lease+c.locks.TakeoverDelay()+c.spec.ContendMargin, func() { c.stop(errTakeoverTimeout) })
 		}
@@ -152,7 +155,10 @@ func takeover(lease *lockkit.Lease, found lockkit.Item) *Takeover {
 		// takeover because the acquire's response was lost.
 		return nil
 	}
-	t.Tick, t.Started, t.RequestID, t.LogStream = r.Tick, r.Started, r.RequestID, r.LogStream
+	t.Tick = r.Tick
+	t.Started = r.Started
+	t.RequestID = r.RequestID
+	t.LogStream = r.LogStream
 	cursor, _ := wire.ReadCursor(found) // the plan reports an invalid cursor
 	if rerun, _ := wire.ReadRerun(found); rerun.Cursor.Tick.Equal(r.Tick) {
 		cursor = rerun.Cursor

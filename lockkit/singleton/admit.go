@@ -47,7 +47,8 @@ func (inv *invocation) admit(ctx context.Context, claim plan.Claim, res *Result)
 		if err == nil && admitted.Closes() {
 			admitted.Floor, admitted.Remains, err = inv.verifyPartitions(working, admitted, found)
 		}
-		return err == nil || !lockkit.IsTransient(err) && !errors.Is(err, context.DeadlineExceeded)
+		permanent := err != nil && !lockkit.IsTransient(err) && !errors.Is(err, context.DeadlineExceeded)
+		return err == nil || permanent
 	})
 	if err == nil && inv.spec.Partitions == 0 && claim.Unobserved(found, found.Item, inv.serverTime.read()) {
 		res.warn(errUnobserved.Error())
@@ -75,7 +76,8 @@ func (inv *invocation) admit(ctx context.Context, claim plan.Claim, res *Result)
 func (inv *invocation) verifyPartitions(ctx context.Context, claim plan.Claim, found wire.Progress) (highest int64, _ plan.Remains, _ error) {
 	store := inv.store()
 	var unobserved atomic.Int64
-	tokens, skips := make([]int64, claim.Open.Open.Count), make([]wire.Skips, claim.Open.Open.Count)
+	tokens := make([]int64, claim.Open.Open.Count)
+	skips := make([]wire.Skips, claim.Open.Open.Count)
 	items := make([]lockkit.Item, len(tokens))
 	err := wire.EachPartition(len(tokens), func(p int) error {
 		name := job.PartitionLock(claim.Spec.Name, p)
@@ -87,7 +89,8 @@ func (inv *invocation) verifyPartitions(ctx context.Context, claim plan.Claim, f
 			return claim.LeftToOthers()
 		}
 		tokens[p], _ = attribute.Integer(item[lockkit.AttrFence])
-		items[p], skips[p] = item, wire.ReadSkips(item)
+		items[p] = item
+		skips[p] = wire.ReadSkips(item)
 		if item[lockkit.AttrOwner] != nil {
 			tokens[p], err = store.Vacate(ctx, name)
 		}
@@ -107,7 +110,8 @@ func (inv *invocation) verifyPartitions(ctx context.Context, claim plan.Claim, f
 
 // collectSkips copies the partitions' skipped items to the job's item, once for each tick.
 func collectSkips(ctx context.Context, store wire.Store, claim plan.Claim, jobItem lockkit.Item, partitions []wire.Skips) error {
-	tick, now := claim.Open.Tick, time.Now()
+	tick := claim.Open.Tick
+	now := time.Now()
 	all, pruned := wire.ReadSkips(jobItem).Pruned(tick, now)
 	if all.Tick.Equal(tick) {
 		return nil
@@ -116,7 +120,8 @@ func collectSkips(ctx context.Context, store wire.Store, claim plan.Claim, jobIt
 	changed := pruned || ended
 	for _, s := range partitions {
 		if s.Tick.Equal(tick) {
-			all, changed = all.Add(tick, s.Total, now, s.Items...), true
+			all = all.Add(tick, s.Total, now, s.Items...)
+			changed = true
 		}
 	}
 	if !changed {

@@ -43,7 +43,8 @@ func newBudget(ctx context.Context, c clock.Clock, spec job.Spec, takeoverDelay 
 	// Allow MinWork for startup, because Lambda sets the deadline slightly before this code
 	// runs.
 	work := spec.WorkTime - job.MinWork
-	need, left := spec.Overhead()+takeoverDelay+work, deadline.Sub(now)
+	need := spec.Overhead() + takeoverDelay + work
+	left := deadline.Sub(now)
 	if left <= need {
 		return b, fmt.Errorf("singleton: job %q: the deadline is %s away, but a takeover needs lease %s + takeover delay %s + contend margin %s + reserve %s + work time %s = %s: raise the function's timeout or shorten the lease",
 			spec.Name, left.Round(time.Millisecond), spec.Lease, takeoverDelay, spec.ContendMargin, spec.Reserve, work, need)

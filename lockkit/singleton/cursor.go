@@ -66,7 +66,8 @@ func isZeroCursor[C any](next C) bool {
 // The end argument is what the page function returns after the last page, for use in an error.
 func advanceCursor[C any](stored string, next C, end string) (text string, decoded C, err error) {
 	raw, err := json.Marshal(jsonTarget(&next))
-	if text = string(raw); err == nil && text == stored {
+	text = string(raw)
+	if err == nil && text == stored {
 		err = fmt.Errorf("the page function returned the same cursor that it received (%s): return the next position, or %s after the last page", text, end)
 	}
 	if err == nil {

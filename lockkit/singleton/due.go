@@ -40,7 +40,8 @@ type serverTime struct {
 
 // setDate records the Date header of DynamoDB's first response.
 func (c *serverTime) setDate(date time.Time) {
-	c.date, c.received = date, time.Now()
+	c.date = date
+	c.received = time.Now()
 	if offset := date.Sub(c.wall()); offset.Abs() >= 2*time.Second { // a smaller offset may be rounding, as Date has whole seconds
 		c.offset = offset
 	}

@@ -143,7 +143,9 @@ func (e ending) wasHandedOver(w lockkit.Write, item lockkit.Item) bool {
 	}
 	run, _ := wire.ReadRecord(item[lockkit.AttrRun])
 	prev, _ := wire.ReadRecord(item[lockkit.AttrPrev])
-	return run.Owner == w.Owner && run.Tick.Equal(e.next.Tick) && prev.Owner == w.Owner && prev.Tick.Equal(e.record.Tick)
+	nextStarted := run.Owner == w.Owner && run.Tick.Equal(e.next.Tick)
+	endRecorded := prev.Owner == w.Owner && prev.Tick.Equal(e.record.Tick)
+	return nextStarted && endRecorded
 }
 
 // pendingError means that the lock was not released because a tick is queued, or that a pause

@@ -109,10 +109,14 @@ func (o *outbox) runEnded(r *Result) {
 		Partition: r.Partition, Partitions: r.Partitions, Final: r.Final, PartitionDone: r.PartitionDone,
 	}
 	if p := r.Paused; p != nil {
-		d.PausedBy, d.PausedWhy, d.PausedAt, d.PausedUntil = p.By, p.Why, p.At, p.Until
+		d.PausedBy = p.By
+		d.PausedWhy = p.Why
+		d.PausedAt = p.At
+		d.PausedUntil = p.Until
 	}
 	if s := r.Stopped; s != nil {
-		d.StoppedBy, d.StoppedFor = s.By, s.Tick
+		d.StoppedBy = s.By
+		d.StoppedFor = s.Tick
 	}
 	if t := r.Takeover; t != nil {
 		d.Takeover = &events.Takeover{

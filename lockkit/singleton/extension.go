@@ -49,7 +49,9 @@ func newExtension(inv *invocation, claim plan.Claim) *extension {
 func (e *extension) beginHandler(p plan.Plan, cancel context.CancelCauseFunc) *txn.Sequence {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.transactions, e.ending, e.seen = e.transactions.Next(p, cancel), ending{}, endingSeen{}
+	e.transactions = e.transactions.Next(p, cancel)
+	e.ending = ending{}
+	e.seen = endingSeen{}
 	return e.transactions
 }
 
@@ -104,10 +106,12 @@ func (e *extension) Refuse(w lockkit.Write, item lockkit.Item) error {
 	case lockkit.VerbRelease:
 		return e.ending.explainRejectedRelease(w, item, e.serverTime.read())
 	default:
-		if e.noteHandover(w, item); !e.handingOver() {
+		e.noteHandover(w, item)
+		if !e.handingOver() {
 			return nil
 		}
-		if e.seen.blocked = blocksHandover(w, item); e.seen.blocked == nil {
+		e.seen.blocked = blocksHandover(w, item)
+		if e.seen.blocked == nil {
 			return nil
 		}
 		return &pendingError{}
@@ -148,7 +152,8 @@ func (e *extension) Landed(w lockkit.Write, item lockkit.Item) bool {
 
 // addToAcquire makes the acquire write the run record, under the claim's conditions.
 func (e *extension) addToAcquire(add *wire.Addition, w lockkit.Write) {
-	e.record.Owner, e.record.Started = w.Owner, w.Sent
+	e.record.Owner = w.Owner
+	e.record.Started = w.Sent
 	add.Put(lockkit.AttrRun, runningRecord(e.record, e.claim.Spec))
 	// If the run attribute exists, the previous holder never released the lock. Move its record
 	// to prev, where a retry of this acquire can still read it. DynamoDB evaluates #run before

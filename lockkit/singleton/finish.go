@@ -58,18 +58,25 @@ func (f *finisher) planEnding(w worked) ending {
 	p.Remains = w.remains
 	end := ending{plan: p.Dated(time.Now()), record: f.record, committed: w.run.transactions.IsCommitted()}
 	end.record.Tick = cmp.Or(p.Tick, p.Delivery.Time) // the plan has no tick if the lock item is invalid
-	end.record.Ended, end.record.Outcome = time.Now(), string(w.outcome)
+	end.record.Ended = time.Now()
+	end.record.Outcome = string(w.outcome)
 	if w.err != nil {
 		end.record.Err = w.run.recordedError(w.verdict)
 	}
 	if w.outcome == Completed && !end.record.Tick.IsZero() {
 		end.record.Function = f.request.function
 	}
-	end.entersNext = w.afterLoop && w.outcome != Completed && w.run.transactions.Close() && !w.run.transactions.Used()
+	if w.afterLoop && w.outcome != Completed {
+		closed := w.run.transactions.Close()
+		end.entersNext = closed && !w.run.transactions.Used()
+	}
 	// Keep the lock for another tick only if there is time to run it. Reject further transactions
 	// first, so that a late Commit or Checkpoint cannot apply to the next tick.
-	end.takesQueued = f.spec.FinishWithin == 0 && (f.spec.Policy == job.Queue || p.Backlog()) &&
-		w.outcome == Completed && !w.panicked && f.budget.fitsWork(time.Now()) && w.run.transactions.Close()
+	mayHaveNext := f.spec.FinishWithin == 0 && (f.spec.Policy == job.Queue || p.Backlog())
+	succeeded := w.outcome == Completed && !w.panicked
+	if mayHaveNext && succeeded && f.budget.fitsWork(time.Now()) {
+		end.takesQueued = w.run.transactions.Close()
+	}
 	return end
 }
 
@@ -80,19 +87,22 @@ func (f *finisher) planEnding(w worked) ending {
 // finished tick runs again if its release is not applied.
 func (f *finisher) releaseOrHandOver(ctx context.Context, out *finished) (invalidPending, err error) {
 	if f.end.takesQueued && f.end.plan.Backlog() {
-		if out.next = f.handOver(ctx, f.end.plan.Next); out.next != nil {
+		out.next = f.handOver(ctx, f.end.plan.Next)
+		if out.next != nil {
 			return nil, nil
 		}
 		f.end.takesQueued = false
 	}
-	deadline, delay := f.budget.releaseEnd(time.Now()), initialBackoff
+	deadline := f.budget.releaseEnd(time.Now())
+	delay := initialBackoff
 	for {
 		f.ext.setEnding(f.end)
 		bounded, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 		err = f.lease.Release(bounded)
 		_, gone := errors.AsType[*lockkit.EndedError](err)
 		pending, queued := errors.AsType[*pendingError](err)
-		retry := err != nil && !gone && !queued && wait.For(bounded, delay)
+		retryable := err != nil && !gone && !queued
+		retry := retryable && wait.For(bounded, delay)
 		cancel()
 		switch {
 		case retry:
@@ -101,14 +111,19 @@ func (f *finisher) releaseOrHandOver(ctx context.Context, out *finished) (invali
 		case !queued:
 			return invalidPending, err
 		case pending.expired:
-			f.end.expired, out.expired = pending.tick, append(out.expired, pending.tick)
+			f.end.expired = pending.tick
+			out.expired = append(out.expired, pending.tick)
 		default:
-			if out.next = f.handOver(ctx, pending.tick); out.next != nil {
+			out.next = f.handOver(ctx, pending.tick)
+			if out.next != nil {
 				return nil, nil
 			}
-			f.end.takesQueued, invalidPending = false, pending.invalid // leave the queued tick for the next run
+			f.end.takesQueued = false // leave the queued tick for the next run
+			invalidPending = pending.invalid
 		}
-		deadline, delay = f.budget.releaseEnd(time.Now()), initialBackoff // the next attempt has a different condition, so reset the backoff
+		// The next attempt has a different condition, so reset the backoff.
+		deadline = f.budget.releaseEnd(time.Now())
+		delay = initialBackoff
 	}
 }
 
@@ -120,7 +135,8 @@ func (f *finisher) handOver(ctx context.Context, tick time.Time) (next *turn) {
 	}
 	end := f.end
 	end.next = f.record
-	end.next.Tick, end.next.Started = tick, time.Now()
+	end.next.Tick = tick
+	end.next.Started = time.Now()
 	f.ext.setEnding(end)
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), f.budget.releaseEnd(time.Now()))
 	defer cancel()
@@ -147,7 +163,8 @@ func (f *finisher) verdictAfterRelease(w worked, err error, retried bool) verdic
 	if committed {
 		f.res.setCommitted(w.run)
 	}
-	completed, hasTick := w.outcome == Completed, !w.run.Tick.IsZero()
+	completed := w.outcome == Completed
+	hasTick := !w.run.Tick.IsZero()
 	switch {
 	case committed && !f.end.committed:
 		f.res.warn(fmt.Sprintf("the Commit returned an error but was applied: the tick is completed, although `solotick status` shows this run as %s", w.outcome))

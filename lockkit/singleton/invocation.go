@@ -56,7 +56,8 @@ func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err err
 	if !claim.Continuation() && !tick.Manual() && plan.TooOld(tick.Time, r.spec.MaxAge, r.wall()) {
 		return report.end(ctx, verdict{outcome: Expired}, "")
 	}
-	if inv.budget, err = newBudget(ctx, r.clock, r.spec, r.locks.TakeoverDelay(), began); err != nil {
+	inv.budget, err = newBudget(ctx, r.clock, r.spec, r.locks.TakeoverDelay(), began)
+	if err != nil {
 		return r.reject(ctx, err)
 	}
 
@@ -136,7 +137,8 @@ func requestFrom(ctx context.Context) request {
 // invocations, the label ends with # and the first 8 characters of the request ID.
 func (inv *invocation) label() string {
 	const maxLabel = 256 // lockkit's limit, in characters
-	label, id := inv.locks.HolderLabel(), inv.request.id
+	label := inv.locks.HolderLabel()
+	id := inv.request.id
 	if label == "" || id == "" || !inv.concurrent {
 		return label
 	}

@@ -47,7 +47,8 @@ func (l *itemLoop) checkCycle(ctx context.Context, list itemList) error {
 	}
 	next := l.nextToken(list)
 	remembered := l.lap.Repeats(next)
-	if next == "" || (!used[next] && !remembered) {
+	isNew := !used[next] && !remembered
+	if next == "" || isNew {
 		return nil
 	}
 	err := repeatedKeyError(next)

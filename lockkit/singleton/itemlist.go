@@ -26,14 +26,17 @@ type itemList struct {
 // resumeItems returns the position at which the run's loop starts.
 func resumeItems(run *Run, paged bool) (itemloop.Cursor, error) {
 	at, err := itemloop.Parse(run.position())
-	if err == nil && at.Paged != paged && (at.After != "" || at.Token != "" || at.Handled != "") {
+	started := at.After != "" || at.Token != "" || at.Handled != ""
+	if err == nil && at.Paged != paged && started {
 		err = errors.New("the Loop changed between List and ListPage during the tick: deploy the earlier code until the tick is completed")
 	}
 	if err != nil {
 		return at, fmt.Errorf("singleton: %w: %w; to restart from the first item, run: %s; the cursor is %q",
 			ErrInvalidCursor, err, progressCommand(run, "--set-cursor", itemloop.Cursor{Paged: paged || at.Paged}.String()), run.position())
 	}
-	if at.Paged, at.SkippedOnly = paged, itemloop.IsRetry(run.plan.RerunID); at.SkippedOnly {
+	at.Paged = paged
+	at.SkippedOnly = itemloop.IsRetry(run.plan.RerunID)
+	if at.SkippedOnly {
 		at.Skips = 0
 	}
 	return at, nil
@@ -77,7 +80,8 @@ func (l *itemLoop) checkKeys(list itemList) error {
 	if !l.at.Paged && list.more && len(list.keys) == 0 {
 		return fmt.Errorf("singleton: List returned no items, but reported more: return at least one item, report the end, or use ListPage; the last key is %q", l.at.After)
 	}
-	limit, inList := itemloop.MaxKey(l.run.plan.Spec.MaxCursor), map[string]bool{}
+	limit := itemloop.MaxKey(l.run.plan.Spec.MaxCursor)
+	inList := map[string]bool{}
 	for _, key := range list.keys {
 		switch size := itemloop.KeySize(key); {
 		case key == "" || !utf8.ValidString(key):
@@ -96,7 +100,8 @@ func (l *itemLoop) checkKeys(list itemList) error {
 			l.warned = true
 			l.run.warn("an item is on two pages, so it is handled twice with one idempotency key: if these are different items, make their keys unique; the key is " + quoteShort(key))
 		}
-		inList[key], l.seen[key] = true, true
+		inList[key] = true
+		l.seen[key] = true
 	}
 	return nil
 }
@@ -109,10 +114,13 @@ func (l *itemLoop) fitPage(list itemList, remaining int) error {
 	case itemloop.PageCapacity(list.next, 0) < 0:
 		return fmt.Errorf("singleton: page token has %d bytes: it must fit in a cursor of %d bytes with its page's items, so use a token of at most 1,024 bytes", itemloop.KeySize(list.next), itemloop.MaxPagedCursor)
 	}
-	handled, needed, longest := l.at.Handled, remaining, 0
+	handled := l.at.Handled
+	needed := remaining
+	longest := 0
 	for _, key := range list.keys {
 		if handled.Has(key) {
-			handled, needed = handled.With(key), needed+1
+			handled = handled.With(key)
+			needed++
 		}
 		if l.selects(key) {
 			longest = max(longest, itemloop.KeySize(key))
@@ -135,8 +143,10 @@ func (l *itemLoop) fitPage(list itemList, remaining int) error {
 // MaxSkips.
 func (l *itemLoop) advance(skipped bool) {
 	at := &l.at
-	if at.Skips++; !skipped {
-		at.Skips, at.BeforeSkips = 0, ""
+	at.Skips++
+	if !skipped {
+		at.Skips = 0
+		at.BeforeSkips = ""
 	} else if at.Skips == 1 {
 		at.BeforeSkips = at.After
 	}
@@ -145,15 +155,18 @@ func (l *itemLoop) advance(skipped bool) {
 	} else {
 		at.After = at.Next
 	}
-	at.Next, at.SkipNext = "", false
+	at.Next = ""
+	at.SkipNext = false
 }
 
 // pass moves the cursor past a list whose items need no more work.
 func (l *itemLoop) pass(list itemList) {
-	l.at.Next, l.at.SkipNext = "", false
+	l.at.Next = ""
+	l.at.SkipNext = false
 	switch {
 	case l.at.Paged && list.more:
-		l.at.Token, l.at.Handled = list.next, ""
+		l.at.Token = list.next
+		l.at.Handled = ""
 	case !l.at.Paged && len(list.keys) > 0:
 		l.at.After = list.keys[len(list.keys)-1]
 	}
@@ -168,7 +181,8 @@ func quoteShort(text string) string { return cut.Quote(text, 200) }
 // recordedError returns the message that the lock item stores for the error of a run. The message
 // ends with the item that failed, if one did, because the cursor cannot show that.
 func (r *Run) recordedError(v verdict) string {
-	text, blame := shortCause(v.err), ""
+	text := shortCause(v.err)
+	blame := ""
 	if key := r.failedItem.Load(); key != nil && (v.outcome == Failed || v.outcome == OutOfTime) {
 		blame = itemloop.Blame(*key)
 		text = strings.Replace(text, blame, "", 1)

@@ -112,7 +112,8 @@ func Items[T any](ctx context.Context, run *Run, loop Loop[T]) error {
 }
 
 func runItems[T any](ctx context.Context, run *Run, loop Loop[T]) error {
-	if (loop.List == nil) == (loop.ListPage == nil) || loop.Key == nil || loop.Handle == nil || loop.MaxSkips < 0 {
+	bothOrNoList := (loop.List == nil) == (loop.ListPage == nil)
+	if bothOrNoList || loop.Key == nil || loop.Handle == nil || loop.MaxSkips < 0 {
 		return errors.New("singleton: invalid Loop: Key, Handle and either List or ListPage are required, and MaxSkips must not be negative")
 	}
 	l, err := newItemLoop(ctx, run, loop)
@@ -164,7 +165,8 @@ func runLists[T any](ctx context.Context, l *itemLoop, loop Loop[T]) error {
 	}
 	lastPartition := l.run.Final || l.run.Partition == l.run.Partitions-1
 	if len(l.skips.Retry) > 0 && l.at.SkippedOnly && lastPartition {
-		l.skips, l.skipsChanged = l.skips.Unretried(itemloop.NotListed), true
+		l.skips = l.skips.Unretried(itemloop.NotListed)
+		l.skipsChanged = true
 	}
 	return nil
 }
@@ -198,7 +200,8 @@ func newItemLoop[T any](ctx context.Context, run *Run, loop Loop[T]) (*itemLoop,
 	}
 	l.skips, l.skipsChanged = run.skips.Load().Pruned(run.Tick, time.Now())
 	if run.plan.Kind == plan.Partition && l.skips.Total > 0 && !l.skips.Tick.Equal(run.Tick) { // the closing run has copied them
-		l.skips, l.skipsChanged = wire.Skips{}, true
+		l.skips = wire.Skips{}
+		l.skipsChanged = true
 	}
 	if at.SkippedOnly {
 		if l.skips.RetryID != run.plan.RerunID {
@@ -228,7 +231,8 @@ func (l *itemLoop) runList(ctx context.Context, list itemList, handle func(i int
 			l.at.After = list.keys[i-1] // it may belong to another partition
 		}
 		key := list.keys[i]
-		l.at.Next, l.at.SkipNext = key, l.at.SkipNext && (key == l.at.Next)
+		l.at.SkipNext = l.at.SkipNext && key == l.at.Next
+		l.at.Next = key
 		if err := l.step(ctx); err != nil {
 			return err
 		}
@@ -303,7 +307,8 @@ func (l *itemLoop) tooManySkips() string {
 // succeeded, which matters if an earlier attempt skipped it.
 func (l *itemLoop) record(ctx context.Context, key string, reason error) {
 	var listed bool
-	if l.skips, listed = l.skips.Without(l.run.Tick, key); listed && l.run.plan.Kind != plan.Rerun && !l.run.Tick.IsZero() {
+	l.skips, listed = l.skips.Without(l.run.Tick, key)
+	if listed && l.run.plan.Kind != plan.Rerun && !l.run.Tick.IsZero() {
 		l.skips.Total-- // its tick is not completed, so no alert has counted the item
 	}
 	l.skipsChanged = l.skipsChanged || listed || reason != nil
@@ -338,14 +343,17 @@ func (l *itemLoop) note() (note plan.Note) {
 
 // save stores the cursor and the skipped items if they have changed, or if waitUntil is set.
 func (l *itemLoop) save(ctx context.Context, waitUntil time.Time) error {
-	cursor, note := l.at.String(), l.note()
-	if note.WaitUntil = waitUntil; cursor == l.saved && note.Skips == nil && waitUntil.IsZero() {
+	cursor := l.at.String()
+	note := l.note()
+	note.WaitUntil = waitUntil
+	if cursor == l.saved && note.Skips == nil && waitUntil.IsZero() {
 		return nil
 	}
 	if err := l.run.transactions.Checkpoint(ctx, l.run.lease, cursor, note, nil); err != nil {
 		return err
 	}
-	l.saved, l.skipsChanged = cursor, false
+	l.saved = cursor
+	l.skipsChanged = false
 	l.run.skips.Store(new(l.skips))
 	return nil
 }
@@ -361,7 +369,9 @@ func idempotencyKey(run *Run, key string) string {
 		scope = run.plan.RerunID
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %t %q %q", run.table, run.plan.Spec.Name, run.Tick.UnixMilli(), run.Final, scope, key))
-	sum[6], sum[8] = sum[6]&0x0f|0x40, sum[8]&0x3f|0x80 // some APIs require a version 4 UUID
+	// Some APIs require a version 4 UUID.
+	sum[6] = sum[6]&0x0f | 0x40 // version
+	sum[8] = sum[8]&0x3f | 0x80 // variant
 	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])
 }
 

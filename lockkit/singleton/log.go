@@ -163,8 +163,9 @@ func shortCause(err error) string {
 // Examples are the SDK's "operation error ..." and `singleton: job "report": `.
 func onlyNames(before string) bool {
 	ours := strings.HasPrefix(before, "singleton: ") || strings.HasPrefix(before, "lockkit: ")
-	return ours && strings.HasSuffix(before, `": `) ||
-		strings.HasPrefix(before, "operation error ") || strings.HasPrefix(before, "https response error ")
+	namesLock := ours && strings.HasSuffix(before, `": `)
+	fromSDK := strings.HasPrefix(before, "operation error ") || strings.HasPrefix(before, "https response error ")
+	return namesLock || fromSDK
 }
 
 // cancellation describes the first action that canceled a transaction. The caller's items

@@ -74,7 +74,10 @@ func (r *Run) finishLoop(ctx context.Context, sqlID string, note plan.Note, writ
 // completes, because a handler that finds nothing to do looks the same, and a retry could repeat its
 // effects or stall the job. The returned argument is the handler's error.
 func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
-	p, res, loop, now := run.plan, &w.report.res, run.transactions.Loop(), time.Now()
+	p := run.plan
+	res := &w.report.res
+	loop := run.transactions.Loop()
+	now := time.Now()
 	remains := p.Remains // from the partitions, or from the main handler
 	switch {
 	case run.transactions.IsCommitted():
@@ -91,7 +94,8 @@ func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
 		remains.Ignored = run.ignored(loop.Failed)
 		res.warn("the handler returned success, but its loop had failed: " + loop.Failed.Error())
 	case !loop.Called && !run.transactions.Moved() && !remains.Undone.Exists():
-		if remains.Undone = p.Uncalled(now); remains.Undone.Exists() {
+		remains.Undone = p.Uncalled(now)
+		if remains.Undone.Exists() {
 			res.warn("the handler returned success without calling its loop, so the tick is a gap: look for a swallowed exception, a cached response or an early return; run a guard, or code that resets stored results, only if the cursor is empty")
 		}
 	}

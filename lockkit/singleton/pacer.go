@@ -21,7 +21,8 @@ func newPacer(ctx context.Context, run *Run) *pacer {
 // mustYield ends a step, and reports whether the loop must yield.
 func (p *pacer) mustYield(ctx context.Context) bool {
 	left, limited := timeLeft(ctx)
-	p.left, p.slowest = left, max(p.slowest, p.left-left)        // unlike elapsed time, this excludes debugger pauses
+	p.slowest = max(p.slowest, p.left-left) // unlike elapsed time, this excludes debugger pauses
+	p.left = left
 	return limited && !p.run.Tick.IsZero() && left < 2*p.slowest // a run without a tick stores no cursor
 }
 

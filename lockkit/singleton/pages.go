@@ -48,7 +48,11 @@ func runPages[C any](ctx context.Context, run *Run, page func(context.Context, C
 	for {
 		var writes []types.TransactWriteItem
 		var next C
-		if err := pace.call(ctx, save, func() (err error) { writes, next, err = page(ctx, cursor); return err }); err != nil {
+		readPage := func() (err error) {
+			writes, next, err = page(ctx, cursor)
+			return err
+		}
+		if err := pace.call(ctx, save, readPage); err != nil {
 			return err
 		}
 		if isZeroCursor(next) {

@@ -37,7 +37,8 @@ func (p panicOrigin) value() any {
 	report := messages.InvokeResponse_Error{Message: fmt.Sprint(p.recovered), Type: typ.Name(), ShouldExit: true}
 	for _, f := range p.frames {
 		// The runtime's format has the package's import path in Path, and not in Label.
-		packages, path := strings.Split(f.Function, "/"), strings.Split(f.File, "/")
+		packages := strings.Split(f.Function, "/")
+		path := strings.Split(f.File, "/")
 		_, label, _ := strings.Cut(packages[len(packages)-1], ".")
 		report.StackTrace = append(report.StackTrace, &messages.InvokeResponse_Error_StackFrame{
 			Path: strings.Join(path[max(len(path)-len(packages)-1, 0):], "/"), Line: int32(f.Line), Label: label, //nolint:gosec // a line number

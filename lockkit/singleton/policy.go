@@ -185,7 +185,8 @@ func (p *queue) enqueue(ctx context.Context, s lockkit.Sighting) bool {
 		return false
 	}
 	if rejected == nil {
-		p.notified, p.queued = s.Owner, true
+		p.notified = s.Owner
+		p.queued = true
 		return true
 	}
 	p.queued = false
@@ -249,7 +250,8 @@ func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 func (p *supersede) mayStop(s lockkit.Sighting) bool {
 	run, ours := holderRun(s)
 	before, _ := wire.ReadRecord(s.Item[lockkit.AttrPrev])
-	return ours && !p.tick.Time.IsZero() && !run.Tick.IsZero() && run.Tick.Before(p.tick.Time) && before.Outcome != string(Stopped)
+	runsOlderTick := !p.tick.Time.IsZero() && !run.Tick.IsZero() && run.Tick.Before(p.tick.Time)
+	return ours && runsOlderTick && before.Outcome != string(Stopped)
 }
 
 func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
@@ -269,7 +271,8 @@ func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
 	case err != nil:
 		p.stopRequested = true
 	case rejected == nil || stop.Token == s.Token: // written by this run or another
-		p.notified, p.stopRequested = s.Owner, true
+		p.notified = s.Owner
+		p.stopRequested = true
 	}
 	// If the stop request was not confirmed, onHeld decides at the next poll whether to resend
 	// it.
@@ -293,13 +296,17 @@ func (p *supersede) outcome() (Outcome, error) {
 // condition failed, and nil on success. After a lost response, the retry fails its condition
 // because the first attempt was applied.
 func (c *contender) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wire.Update) (rejected lockkit.Item, err error) {
-	if u.Key, err = c.locks.Key(c.spec.Name); err != nil {
+	u.Key, err = c.locks.Key(c.spec.Name)
+	if err != nil {
 		return nil, err
 	}
 	u.Condition = "#owner = :owner AND #fence = :token AND " + u.Condition
-	u.Names["#owner"], u.Names["#fence"] = lockkit.AttrOwner, lockkit.AttrFence
-	u.Values[":owner"], u.Values[":token"] = attribute.String(s.Owner), attribute.Number(s.Token)
-	u.Timeout, u.Requests = min(s.Lease/3, wire.Timeout), &c.requests
+	u.Names["#owner"] = lockkit.AttrOwner
+	u.Names["#fence"] = lockkit.AttrFence
+	u.Values[":owner"] = attribute.String(s.Owner)
+	u.Values[":token"] = attribute.Number(s.Token)
+	u.Timeout = min(s.Lease/3, wire.Timeout)
+	u.Requests = &c.requests
 	res, err := u.Send(ctx, c.locks)
 	if res.Rejected && res.Item == nil { // the endpoint omitted the item; rely on the next poll
 		return lockkit.Item{}, nil

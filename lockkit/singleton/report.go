@@ -38,13 +38,17 @@ func newReporter(inv *invocation, claim plan.Claim) *reporter {
 func (r *reporter) end(ctx context.Context, v verdict, stack string) (Result, error) {
 	res := &r.res
 	if v.outcome == "" {
-		if v.outcome = res.decline(v.err); v.outcome != "" {
+		v.outcome = res.decline(v.err)
+		if v.outcome != "" {
 			v.err = nil
 		}
 	}
 	res.Outcome = v.outcome
 	if res.Partition != nil { // a partition must not report that the whole tick is completed
-		res.PartitionDone, res.Marked, res.Committed, res.DoneTick = res.Marked, false, false, time.Time{}
+		res.PartitionDone = res.Marked
+		res.Marked = false
+		res.Committed = false
+		res.DoneTick = time.Time{}
 		if res.Outcome == Completed {
 			res.Outcome = Continued
 		}
@@ -82,7 +86,8 @@ func (r *reporter) backlog(ctx context.Context, p plan.Plan, v verdict, held boo
 	if !held && !r.res.Tick.After(p.Tick) {
 		return false // the backlog includes the delivered tick, and the next run gets the queued tick
 	}
-	was, requests := r.res, r.requests.Load()
+	was := r.res
+	requests := r.requests.Load()
 	r.res = Result{
 		Job: was.Job, Tick: was.Tick, Source: was.Source, Attempt: was.Attempt, Forced: was.Forced, Queued: was.Queued,
 		Token: was.Token, WaitedMS: was.WaitedMS, Takeover: was.Takeover, RequestID: was.RequestID,
@@ -108,7 +113,8 @@ func (r *reporter) queued(tick time.Time) Result {
 
 // beginQueued starts the result of a queued tick that runs under the same lease.
 func (r *reporter) beginQueued(claim plan.Claim) {
-	r.res, r.counted = r.queued(claim.Delivery.Time), r.requests.Load()
+	r.res = r.queued(claim.Delivery.Time)
+	r.counted = r.requests.Load()
 	if r.outbox != nil {
 		r.outbox.began = claim.Began
 	}

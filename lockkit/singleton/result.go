@@ -137,7 +137,11 @@ type Gap struct {
 }
 
 func (r *Result) setPlan(p plan.Plan) {
-	r.Since, r.First, r.Discards, r.Partitions, r.Final = p.Since, p.First, p.Discards, p.Parts.Count, p.IsFinal()
+	r.Since = p.Since
+	r.First = p.First
+	r.Discards = p.Discards
+	r.Partitions = p.Parts.Count
+	r.Final = p.IsFinal()
 	if gap := p.Gap(); !gap.To.IsZero() {
 		r.Gap = new(Gap(gap))
 	}

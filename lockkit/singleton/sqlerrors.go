@@ -95,7 +95,8 @@ func (t sqlTimeouts) explain(err error, took, lease time.Duration) error {
 // unknownPositionError explains a position on the lock item whose pages the database has never committed.
 func unknownPositionError(run *Run, at sqlPosition) error {
 	advice := "If those pages were lost, repeat the tick with: " + restartCommand(run)
-	if cursor := at.cursor; !run.plan.Kept { // a kept position cannot be edited
+	if !run.plan.Kept { // a kept position cannot be edited
+		cursor := at.cursor
 		if at.done {
 			cursor = itemloop.Finished
 		}

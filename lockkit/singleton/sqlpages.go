@@ -103,12 +103,14 @@ type sqlLoop struct {
 func (l *sqlLoop) resume(ctx context.Context) (err error) {
 	current := false
 	if l.at.id != "" {
-		if l.at, current, err = l.table.claim(ctx, l.at); err != nil {
+		l.at, current, err = l.table.claim(ctx, l.at)
+		if err != nil {
 			return err
 		}
 	}
 	// A loop that follows a failed one can start from a cursor that this run has already replaced.
-	if unknown := !current && l.at.id != "" && l.at == l.copied; unknown && !l.run.plan.Edited && !l.run.transactions.Moved() {
+	unknown := !current && l.at.id != "" && l.at == l.copied
+	if unknown && !l.run.plan.Edited && !l.run.transactions.Moved() {
 		return unknownPositionError(l.run, l.at)
 	}
 	if !current && l.copied.done { // an operator has set the mark
@@ -122,7 +124,8 @@ func (l *sqlLoop) resume(ctx context.Context) (err error) {
 			return err
 		}
 		l.copied = l.at
-		if l.at, _, err = l.table.claim(ctx, l.at); err != nil {
+		l.at, _, err = l.table.claim(ctx, l.at)
+		if err != nil {
 			return err
 		}
 	}
@@ -146,7 +149,8 @@ func (l *sqlLoop) runPages(ctx context.Context, page func(*sql.Tx) (cursor strin
 			return err
 		}
 		yields := pace.mustYield(ctx)
-		if l.at.done || (!yields && time.Since(l.copiedAt) < l.run.lease.Duration()/3) {
+		copyCanWait := !yields && time.Since(l.copiedAt) < l.run.lease.Duration()/3
+		if l.at.done || copyCanWait {
 			continue
 		}
 		if err := l.copyToLock(ctx); err != nil {

@@ -75,7 +75,8 @@ func openProgressTable(ctx context.Context, run *Run, db *sql.DB) (*progressTabl
 	}
 	var version string
 	err := db.QueryRowContext(ctx, "SELECT version()").Scan(&version)
-	switch t.postgres = strings.HasPrefix(version, "PostgreSQL "); {
+	t.postgres = strings.HasPrefix(version, "PostgreSQL ")
+	switch {
 	case err == nil && !t.postgres:
 		return nil, fmt.Errorf("singleton: unsupported database with version %q: must be PostgreSQL or SQLite", version)
 	case err != nil && db.QueryRowContext(ctx, "SELECT sqlite_version()").Scan(&version) != nil:
@@ -111,7 +112,8 @@ func (t *progressTable) readSettings(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("singleton: read the database's settings: %w", err)
 	}
-	t.name, t.pageTimeouts = schema+"."+t.name, t.ownTimeouts.atMost(configured)
+	t.name = schema + "." + t.name
+	t.pageTimeouts = t.ownTimeouts.atMost(configured)
 	return nil
 }
 
@@ -133,7 +135,8 @@ func (t *progressTable) claim(ctx context.Context, onLock sqlPosition) (at sqlPo
 		if err := t.keep(ctx, tx, onLock.id); err != nil {
 			return err
 		}
-		if at, current, err = t.find(ctx, tx, onLock); err != nil || !current {
+		at, current, err = t.find(ctx, tx, onLock)
+		if err != nil || !current {
 			return err
 		}
 		_, err := tx.ExecContext(ctx, "UPDATE "+t.name+" SET id = $1, pages = $2, copied = $3, next_cursor = $4, done = $5 WHERE job = $6 AND slot = $7",

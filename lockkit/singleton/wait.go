@@ -61,10 +61,14 @@ func (p *pacer) wait(ctx context.Context, save saveWait, delay time.Duration) er
 		p.run.warn(fmt.Sprintf("a wait of %s was shortened to the limit of %s: check that RetryAfter gets a delay in the right unit, and not a timestamp", delay, wire.MaxWait))
 		delay = wire.MaxWait
 	}
-	chained, long, asked := p.run.plan.Chained, p.run.plan.Spec.FinishWithin > 0, &waitError{delay}
+	chained := p.run.plan.Chained
+	long := p.run.plan.Spec.FinishWithin > 0
+	asked := &waitError{delay}
 	left, limited := timeLeft(ctx)
-	short, fits := delay <= shortWait, !limited || delay+2*p.slowest < left
-	if fits && (short || (!chained && long)) {
+	short := delay <= shortWait
+	fits := !limited || delay+2*p.slowest < left
+	manualRun := !chained && long // the job has FinishWithin, but the observer does not continue this run
+	if fits && (short || manualRun) {
 		wait.For(ctx, delay)
 		p.left, _ = timeLeft(ctx) // the wait is not part of the step's time
 		return nil

@@ -37,7 +37,8 @@ type listing struct {
 // [WithTickOrder]. If the write fails, it is retried at the next poll. The item is nil if the
 // caller has not just read it.
 func (c *contender) joinWaiters(ctx context.Context, item lockkit.Item) {
-	l, now := &c.listing, time.Now()
+	l := &c.listing
+	now := time.Now()
 	if !c.claim.Ordered() || now.Before(l.renewAt) {
 		return
 	}
@@ -52,16 +53,22 @@ func (c *contender) joinWaiters(ctx context.Context, item lockkit.Item) {
 	until := c.budget.limit(now.Add(entryLifetime), c.spec.Reserve+c.spec.WorkTime)
 	own := plan.Waiter{Tick: c.claim.Delivery.Time.UnixMilli(), Until: until.UnixMilli()}
 	u := listWaiter(item, own, l.entries, now)
-	u.Key, u.Timeout, u.Requests, l.attempted = key, min(c.spec.Lease/3, wire.Timeout), &c.requests, true
+	u.Key = key
+	u.Timeout = min(c.spec.Lease/3, wire.Timeout)
+	u.Requests = &c.requests
+	l.attempted = true
 	result, err := u.Send(ctx, c.locks)
 	switch {
 	case result.Rejected && !result.Uncertain:
 	case result.Rejected || err != nil: // the write may have been applied
-		if c.claim.Listed = own; !slices.Contains(l.entries, own) {
+		c.claim.Listed = own
+		if !slices.Contains(l.entries, own) {
 			l.entries = append(l.entries, own)
 		}
 	default:
-		c.claim.Listed, l.entries, l.renewAt = own, []plan.Waiter{own}, now.Add(entryRenewal)
+		c.claim.Listed = own
+		l.entries = []plan.Waiter{own}
+		l.renewAt = now.Add(entryRenewal)
 		if until.Before(now.Add(entryLifetime)) { // the entry lasts as long as the wait
 			l.renewAt = until
 		}
@@ -72,7 +79,8 @@ func (c *contender) joinWaiters(ctx context.Context, item lockkit.Item) {
 // renewals would otherwise fill the list. It touches no other entry that is live, so that runs can
 // join and renew concurrently.
 func listWaiter(item lockkit.Item, own plan.Waiter, previous []plan.Waiter, now time.Time) wire.Update {
-	entries, live := wire.WaiterEntries(item), wire.Waiters(item, now)
+	entries := wire.WaiterEntries(item)
+	live := wire.Waiters(item, now)
 	slot := slices.IndexFunc(entries, func(e types.AttributeValue) bool { return slices.Contains(previous, wire.ReadWaiter(e)) })
 	if slot < 0 && len(entries) >= maxWaiters { // earlier releases leave expired entries behind
 		slot = slices.IndexFunc(entries, func(e types.AttributeValue) bool { return !slices.Contains(live, wire.ReadWaiter(e)) })

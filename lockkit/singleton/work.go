@@ -92,9 +92,11 @@ func (w *worker) runPlan(ctx context.Context, p plan.Plan, invalid error) worked
 	defer stop(nil)
 	working, leave := w.lease.Context(stoppable)
 	defer leave()
-	w.working, w.stop = working, stop
+	w.working = working
+	w.stop = stop
 
-	res, r := &w.report.res, worked{run: w.begin(p), verdict: verdict{err: invalid}}
+	res := &w.report.res
+	r := worked{run: w.begin(p), verdict: verdict{err: invalid}}
 	if invalid == nil {
 		began := time.Now()
 		r.err = w.serverTime.waitUntilDue(working, w.spec.Name, cmp.Or(p.Next, p.Tick))
@@ -107,7 +109,8 @@ func (w *worker) runPlan(ctx context.Context, p plan.Plan, invalid error) worked
 		return worked{run: r.run, verdict: verdict{Failed, invalid}, unrecorded: true}
 	}
 	res.setPlan(p)
-	if r.outcome = w.recheckControls(working); r.outcome != "" {
+	r.outcome = w.recheckControls(working)
+	if r.outcome != "" {
 		return r
 	}
 	r = w.callAndClassify(ctx, r)
@@ -166,7 +169,8 @@ func (w *worker) callAndClassify(ctx context.Context, r worked) worked {
 	}
 	w.resolveTransaction(ctx, r.run)
 	returned := r.err
-	r.verdict, r.remains = w.classify(r), p.Remains
+	r.verdict = w.classify(r)
+	r.remains = p.Remains
 	for _, text := range r.run.warnings.copy() {
 		w.report.res.warn(text)
 	}
@@ -177,7 +181,9 @@ func (w *worker) callAndClassify(ctx context.Context, r worked) worked {
 	}
 	w.report.res.Skipped = r.run.skips.Load().Of(p.Tick)
 	resumable := p.Continues() && (r.run.transactions.Moved() || r.run.transactions.Waits())
-	if r.outcome == Completed && p.Kind == plan.Opening || r.outcome == OutOfTime && resumable {
+	openedTick := r.outcome == Completed && p.Kind == plan.Opening
+	stoppedPartway := r.outcome == OutOfTime && resumable
+	if openedTick || stoppedPartway {
 		r.verdict = verdict{outcome: Continued}
 	}
 	return r
@@ -192,14 +198,16 @@ func (w *worker) callNext(ctx context.Context, main worked) worked {
 	if main.err != nil {
 		w.report.res.warn("the handler failed after its Commit: " + main.err.Error())
 	}
-	p, committed := main.run.plan.NextHandler(), main.run.transactions.IsCommitted()
+	p := main.run.plan.NextHandler()
+	committed := main.run.transactions.IsCommitted()
 	p.Remains = main.remains
 	next := worked{run: w.begin(p)}
 	next.run.counts.of = main.run.counts.copy()
 	next.run.skips.Store(main.run.skips.Load())
 	next = w.callAndClassify(ctx, next)
 	next.afterLoop = !committed && main.run.transactions.Loop().Finished
-	if next.outcome == OutOfTime && p.Continues() && (committed || next.afterLoop) {
+	mainIsStored := committed || next.afterLoop
+	if next.outcome == OutOfTime && p.Continues() && mainIsStored {
 		next.verdict = verdict{outcome: Continued}
 	}
 	return next
@@ -242,7 +250,10 @@ func startWork(ctx context.Context, work Work, run *Run) <-chan worked {
 			if !normal {
 				// recover returns nil for runtime.Goexit, which t.FailNow calls.
 				if v := recover(); v != nil {
-					r.panicked, r.origin, r.stack, r.err = true, originOf(v), string(debug.Stack()), fmt.Errorf("the handler panicked: %v", v)
+					r.panicked = true
+					r.origin = originOf(v)
+					r.stack = string(debug.Stack())
+					r.err = fmt.Errorf("the handler panicked: %v", v)
 				} else {
 					r.err = errors.New("the handler called runtime.Goexit")
 				}
@@ -295,7 +306,8 @@ func (w *worker) resolveTransaction(ctx context.Context, run *Run) {
 	wait.Retry(ctx, initialBackoff, func() (done bool) {
 		once, stop := context.WithTimeout(ctx, half/2)
 		defer stop()
-		over, err := leaseErr(run.lease), error(nil)
+		over := leaseErr(run.lease)
+		var err error
 		if over == nil {
 			err = run.lease.Renew(once)
 		} else if e, ok := errors.AsType[*lockkit.EndedError](over); ok && e.Reason == lockkit.ReasonExpired {
@@ -323,7 +335,9 @@ func (w *worker) readStep(ctx context.Context, run *Run) error {
 // Without an applied Commit, cancellation overrides the return value, because a canceled handler
 // may return nil without finishing.
 func (w *worker) classify(r worked) verdict {
-	lost, transactions, cause := leaseErr(w.lease), r.run.transactions, context.Cause(w.working)
+	lost := leaseErr(w.lease)
+	transactions := r.run.transactions
+	cause := context.Cause(w.working)
 	switch {
 	case transactions.IsCommitted():
 		if lost != nil && !r.panicked {

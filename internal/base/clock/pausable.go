@@ -34,14 +34,16 @@ func (c *pausable) Now() Instant {
 	// Pauses are measured in wall time. If the machine was suspended, a pause can exceed the
 	// elapsed monotonic time.
 	elapsed := max(now.Sub(c.readAt)-(paused-c.last.Paused), 0)
-	c.last, c.readAt = Instant{Mono: c.last.Mono + elapsed, Wall: time.Duration(now.UnixNano()), Paused: paused}, now
+	c.last = Instant{Mono: c.last.Mono + elapsed, Wall: time.Duration(now.UnixNano()), Paused: paused}
+	c.readAt = now
 	return c.last
 }
 
 func (c *pausable) Sleep(ctx context.Context, d time.Duration) bool {
 	due := c.Now().Mono + d
 	for ; wait.For(ctx, d); d = max(d, minPoll) {
-		if d = due - c.Now().Mono; d <= 0 {
+		d = due - c.Now().Mono
+		if d <= 0 {
 			return true
 		}
 	}
@@ -86,7 +88,8 @@ func (t *pausableTimer) expire() bool {
 func (t *pausableTimer) Stop() (wasActive bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	wasActive, t.active = t.active, false
+	wasActive = t.active
+	t.active = false
 	t.system.Stop()
 	return wasActive
 }
@@ -94,7 +97,9 @@ func (t *pausableTimer) Stop() (wasActive bool) {
 func (t *pausableTimer) Reset(d time.Duration) (wasActive bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	wasActive, t.active, t.due = t.active, true, t.clock.Now().Mono+d
+	wasActive = t.active
+	t.active = true
+	t.due = t.clock.Now().Mono + d
 	t.system.Reset(d)
 	return wasActive
 }

@@ -15,7 +15,8 @@ func Prefix(s string, n int) string { return prefix(strings.ToValidUTF8(s, "\uFF
 
 // Short is like [Prefix], but a result that was cut ends with [Mark].
 func Short(s string, n int) string {
-	if s = strings.ToValidUTF8(s, "\uFFFD"); len(s) <= n {
+	s = strings.ToValidUTF8(s, "\uFFFD")
+	if len(s) <= n {
 		return s
 	}
 	return prefix(s, n-len(Mark)) + Mark
@@ -24,7 +25,8 @@ func Short(s string, n int) string {
 // Middle returns at most n bytes of s, with three ASCII periods instead of the middle. It suits a
 // message that ends with a cause or a state.
 func Middle(s string, n int) string {
-	if half := (n - len("...")) / 2; len(s) > n {
+	if len(s) > n {
+		half := (n - len("...")) / 2
 		return strings.ToValidUTF8(s[:half]+"..."+s[len(s)-half:], "")
 	}
 	return s

@@ -92,7 +92,9 @@ func KeySize(key string) int { return len(Cursor{After: key}.String()) - len(`{"
 func (c Cursor) String() string {
 	s := storedCursor{After: &c.After, Next: c.Next, SkipNext: c.SkipNext, Skips: c.Skips, BeforeSkips: c.BeforeSkips, SkippedOnly: c.SkippedOnly}
 	if c.Paged {
-		s.After, s.Token, s.Handled = nil, &c.Token, base64.RawURLEncoding.EncodeToString([]byte(c.Handled))
+		s.After = nil
+		s.Token = &c.Token
+		s.Handled = base64.RawURLEncoding.EncodeToString([]byte(c.Handled))
 	}
 	var text strings.Builder
 	e := json.NewEncoder(&text)
@@ -120,7 +122,9 @@ func Parse(text string) (Cursor, error) {
 	case s.After != nil && s.Token == nil && s.Handled == "":
 		c.After = *s.After
 	case s.After == nil && s.Token != nil && err == nil && len(handled)%hashSize == 0:
-		c.Paged, c.Token, c.Handled = true, *s.Token, KeySet(handled)
+		c.Paged = true
+		c.Token = *s.Token
+		c.Handled = KeySet(handled)
 	default:
 		return Cursor{}, errFormat
 	}

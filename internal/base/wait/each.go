@@ -5,7 +5,8 @@ import "sync"
 // Each calls f for every item. The limit is the maximum number of concurrent calls. It returns
 // the results in the order of the items after all calls have ended.
 func Each[T, R any](items []T, limit int, f func(int, T) R) []R {
-	results, slots := make([]R, len(items)), make(chan struct{}, limit)
+	results := make([]R, len(items))
+	slots := make(chan struct{}, limit)
 	var calls sync.WaitGroup
 	for i, item := range items {
 		slots <- struct{}{}

@@ -126,7 +126,8 @@ func (r *Runner) App(lease time.Duration) (*wiring.App, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.app, r.margin = app, margin
+		r.app = app
+		r.margin = margin
 	}
 	return r.app, nil
 }

@@ -28,7 +28,8 @@ func Fit(spec job.Spec, left, initTime time.Duration) (_ job.Spec, shortened boo
 	}
 	wait := (left - s.Reserve - s.WorkTime).Truncate(time.Millisecond)
 	s.ContendMargin = min(s.ContendMargin, max(wait-s.Lease, job.MinMargin))
-	if s.Lease = (wait - s.ContendMargin).Truncate(time.Millisecond); s.Lease < job.MinLease {
+	s.Lease = (wait - s.ContendMargin).Truncate(time.Millisecond)
+	if s.Lease < job.MinLease {
 		return spec, false
 	}
 	return s, true

@@ -43,11 +43,15 @@ func (d *Driver[R]) Add(invoke func() R) { d.due = append(d.due, invoke) }
 // Run starts the queued invocations and those that follow. After an error, it starts no more and
 // waits for those in progress.
 func (d *Driver[R]) Run(ctx context.Context) (err error) {
-	for results, running := make(chan R), 0; ; {
-		for ; err == nil && (!d.Serial || running == 0) && len(d.due) > 0; running++ {
+	results := make(chan R)
+	running := 0
+	hasRoom := func() bool { return !d.Serial || running == 0 }
+	for {
+		for err == nil && hasRoom() && len(d.due) > 0 {
 			invoke := d.due[0]
 			d.due = d.due[1:]
 			go func() { results <- invoke() }()
+			running++
 		}
 		var event events.Detail
 		if running > 0 {
@@ -56,7 +60,8 @@ func (d *Driver[R]) Run(ctx context.Context) (err error) {
 			case result := <-results:
 				running--
 				r, failed := d.Ended(result)
-				if err = cmp.Or(err, failed); r.Outcome == "" {
+				err = cmp.Or(err, failed)
+				if r.Outcome == "" {
 					continue
 				}
 				event = events.RunEnded{Outcome: string(r.Outcome), Partition: r.Partition}
@@ -84,7 +89,8 @@ func (d *Driver[R]) Reconcile(ctx context.Context, event events.Detail) (ticks [
 		ticks = append(ticks, tick)
 		return nil
 	}), d.Period)
-	if d.Observed = true; event == nil {
+	d.Observed = true
+	if event == nil {
 		err = r.Check(ctx, d.Job, d.Missed)
 	} else {
 		err = r.OnEvent(ctx, d.Job, event)

@@ -75,7 +75,8 @@ func valid(handler any) bool {
 }
 
 func takesContext(t reflect.Type) bool {
-	return t.NumIn() == 2 || t.NumIn() == 1 && t.In(0).Kind() == reflect.Interface && t.In(0).NumMethod() > 0
+	onlyContext := t.NumIn() == 1 && t.In(0).Kind() == reflect.Interface && t.In(0).NumMethod() > 0
+	return t.NumIn() == 2 || onlyContext
 }
 
 // decoding holds the options that affect how an event is decoded.

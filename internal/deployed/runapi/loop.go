@@ -106,7 +106,8 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 	default:
 		return nil, invalid(fmt.Sprintf(`invalid Start %.40q: must be "pages" or "items"`, in.Start))
 	}
-	l.request, l.step = in, 0
+	l.request = in
+	l.step = 0
 	switch call, running := l.resume(); {
 	case running:
 		l.step = call.Step
@@ -151,7 +152,8 @@ func (l *loop) start(run func(askFunc) error) {
 		steps := rand.IntN(1 << 30) //nolint:gosec // only keeps the leftover loop of an earlier run from answering
 		l.err = run(func(call loopCall) (loopRequest, error) {
 			steps++
-			if call.Step = steps; !yield(call) {
+			call.Step = steps
+			if !yield(call) {
 				return loopRequest{}, errLoopAbandoned
 			}
 			return l.request, nil
@@ -184,7 +186,8 @@ func (s *activeRun) pages(ask askFunc) error {
 		if err != nil {
 			return nil, nil, err
 		}
-		if page = sent; string(in.Next) == "null" {
+		page = sent
+		if string(in.Next) == "null" {
 			return page.items, nil, nil
 		}
 		return page.items, in.Next, nil

@@ -27,9 +27,10 @@ type rejection struct {
 // reject records the error of a request, if the request could have been meant to write or to
 // keep the tick incomplete. The run itself tracks the errors that it returns.
 func (r *rejections) reject(method, route string, err error) {
-	f, is := errors.AsType[*apiError](err)
+	failure, isAPIError := errors.AsType[*apiError](err)
 	name := strings.ToLower(route)
-	if !is || !f.ours || route == "" || strings.HasPrefix(name, "run") || strings.HasPrefix(name, "count") {
+	harmless := route == "" || strings.HasPrefix(name, "run") || strings.HasPrefix(name, "count")
+	if !isAPIError || !failure.ours || harmless {
 		return
 	}
 	err = fmt.Errorf("the run API rejected %s %.40q, and no later request corrected it: %w", method, "/"+route, err)
@@ -62,7 +63,8 @@ func (r *rejections) accept(route string) {
 func (r *rejections) finishLoop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.open, r.looped = nil, true
+	r.open = nil
+	r.looped = true
 }
 
 // uncorrected returns the error that keeps the tick incomplete: the loop's error or the oldest

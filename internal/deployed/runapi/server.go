@@ -91,7 +91,8 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	s.server = &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	if cfg.MaxConnections > 0 {
 		s.connections = newConnectionLimit(listener, cfg.MaxConnections)
-		listener, s.server.ConnState = s.connections, s.connections.track
+		listener = s.connections
+		s.server.ConnState = s.connections.track
 	}
 	s.serving.Go(func() { _ = s.server.Serve(listener) }) // Close stops it
 	return s, nil
@@ -129,7 +130,10 @@ type activeRun struct {
 func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() error) {
 	ctx, cancelRequests := context.WithCancel(context.WithoutCancel(runCtx))
 	loopCtx, cancelLoop := context.WithCancel(runCtx)
-	cancel := func() { cancelRequests(); cancelLoop() }
+	cancel := func() {
+		cancelRequests()
+		cancelLoop()
+	}
 	current := &activeRun{run: run, ctx: ctx, loopCtx: loopCtx}
 	s.mu.Lock()
 	s.current = current
@@ -167,7 +171,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	path, ours := strings.CutPrefix(r.URL.EscapedPath(), s.path)
 	route, cursor := splitPath(path, appendsSlash(r))
-	if !ours || path != "" && path[0] != '/' {
+	lacksSlash := path != "" && path[0] != '/'
+	if !ours || lacksSlash {
 		if ours {
 			s.recordRejection(r, route, invalid("a slash must separate "+variable+" from the route"))
 		}
@@ -307,7 +312,8 @@ func (c *Config) CheckEndpoints(getenv func(string) string) error {
 // SetFence parses the value of [FenceVariable]. An empty value means no fence. The caller adds
 // [FenceWant] to any error.
 func (c *Config) SetFence(value string) error {
-	c.Fence, c.Unfenced = false, nil
+	c.Fence = false
+	c.Unfenced = nil
 	if value == "" {
 		return nil
 	}

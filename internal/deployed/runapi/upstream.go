@@ -112,9 +112,12 @@ func signatureOf(r *http.Request) signature {
 	parts := strings.Split(credential, "/")
 	switch n := len(parts); {
 	case n >= 5:
-		s.key, s.region, s.service = strings.Join(parts[:n-4], "/"), parts[n-3], parts[n-2]
+		s.key = strings.Join(parts[:n-4], "/")
+		s.region = parts[n-3]
+		s.service = parts[n-2]
 	case n == 4: // signed for all Regions
-		s.key, s.service = parts[0], parts[2]
+		s.key = parts[0]
+		s.service = parts[2]
 	}
 	return s
 }
@@ -129,13 +132,16 @@ const target = "DynamoDB_20120810."
 // host and path. Signing it again would send it with the run's credentials instead of the
 // client's.
 func (s *Server) operation(r *http.Request) (string, error) {
-	full, signed := r.Header.Get("X-Amz-Target"), signatureOf(r)
+	full := r.Header.Get("X-Amz-Target")
+	signed := signatureOf(r)
 	operation, ours := strings.CutPrefix(full, target)
 	service := signed.service
-	if full != "" && !ours {
+	otherTarget := full != "" && !ours
+	if otherTarget {
 		service, _, _ = strings.Cut(full, ".")
 	}
-	if full != "" && !ours || service != "" && service != "dynamodb" {
+	otherService := service != "" && service != "dynamodb"
+	if otherTarget || otherService {
 		return "", reject("UnknownOperationException", fmt.Sprintf("the request is for %s, but this endpoint serves only DynamoDB: configure a separate endpoint for the SDK client that sent the request", service))
 	}
 	if signed.key == "" {
@@ -175,7 +181,8 @@ func sameIdentity(key string, own aws.Credentials) bool {
 
 // account returns the account number encoded in an access key ID, or 0 if the ID encodes none.
 func account(key string) uint64 {
-	if len(key) != 20 || !strings.HasPrefix(key, "AKIA") && !strings.HasPrefix(key, "ASIA") {
+	unknownPrefix := !strings.HasPrefix(key, "AKIA") && !strings.HasPrefix(key, "ASIA")
+	if len(key) != 20 || unknownPrefix {
 		return 0
 	}
 	id, err := base32.StdEncoding.DecodeString(key[4:])

@@ -171,7 +171,8 @@ func (c *Client) send(ctx context.Context, method, path string, body []byte, hea
 	if err != nil {
 		return nil, nil, fmt.Errorf("runtime API: %w", err)
 	}
-	if req.Header = header; body != nil && header.Get(contentType) == "" {
+	req.Header = header
+	if body != nil && header.Get(contentType) == "" {
 		header.Set(contentType, asJSON)
 	}
 	res, err := c.transport.RoundTrip(req)

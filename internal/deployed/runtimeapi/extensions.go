@@ -64,7 +64,9 @@ func (c *Client) RuntimeEnded() {
 // serveExtension handles a request of an internal extension. It reports false for other requests.
 func (c *Client) serveExtension(w http.ResponseWriter, r *http.Request) bool {
 	s := setup{path: r.URL.Path, name: r.Header.Get(extensionName), id: r.Header.Get(extensionID)}
-	if r.Method == http.MethodPost && s.path == registerPath || r.Method == http.MethodPut && s.id != "" {
+	registers := r.Method == http.MethodPost && s.path == registerPath
+	subscribes := r.Method == http.MethodPut && s.id != ""
+	if registers || subscribes {
 		c.setUp(s, r).write(w)
 		return true
 	}
@@ -89,7 +91,10 @@ func (c *Client) setUp(s setup, r *http.Request) response {
 		return res
 	}
 	req := r.Clone(r.Context())
-	req.RequestURI, req.URL.Scheme, req.URL.Host, req.Host = "", "http", c.address, ""
+	req.RequestURI = ""
+	req.URL.Scheme = "http"
+	req.URL.Host = c.address
+	req.Host = ""
 	res := c.relay(req)
 	if res.status == http.StatusOK || res.status == http.StatusAccepted {
 		x.mu.Lock()
@@ -155,5 +160,5 @@ func (c *Client) relay(req *http.Request) response {
 	if err != nil {
 		return response{status: http.StatusBadGateway}
 	}
-	return response{res.StatusCode, res.Header, body}
+	return response{status: res.StatusCode, header: res.Header, body: body}
 }

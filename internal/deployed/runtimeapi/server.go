@@ -197,13 +197,8 @@ func ReadResult(r *http.Request, limit int64) (res Result, rejection *Rejection)
 	if strings.HasSuffix(r.URL.Path, "/error") {
 		res.Failure = &Failure{Type: r.Header.Get(errorType), cause: r.Header.Get(errorCause)}
 		res.Failure.Report, err = read(r.Body, r.ContentLength)
-	} else if res.Response, err = read(io.LimitReader(r.Body, limit), min(r.ContentLength, limit)); err == nil {
-		res.contentType = r.Header.Get(contentType)
-		var more int64
-		more, err = io.Copy(io.Discard, r.Body)
-		if res.Size = int64(len(res.Response)) + more; more > 0 {
-			res.Response = nil
-		}
+	} else {
+		res, err = readResponse(r, limit)
 	}
 	if err != nil {
 		return res, NewRejection(http.StatusBadRequest, "InvalidRequest", "read request body: "+err.Error())
@@ -216,6 +211,22 @@ func ReadResult(r *http.Request, limit int64) (res Result, rejection *Rejection)
 		res = Result{Failure: &Failure{Type: kind, Report: report}}
 	}
 	return res, nil
+}
+
+// readResponse reads a handler's response. If the body exceeds the limit, the result has the
+// body's size but not the body.
+func readResponse(r *http.Request, limit int64) (res Result, err error) {
+	res.Response, err = read(io.LimitReader(r.Body, limit), min(r.ContentLength, limit))
+	if err != nil {
+		return res, err
+	}
+	res.contentType = r.Header.Get(contentType)
+	excess, err := io.Copy(io.Discard, r.Body)
+	res.Size = int64(len(res.Response)) + excess
+	if excess > 0 {
+		res.Response = nil
+	}
+	return res, err
 }
 
 // Rejection is an error response from the Runtime API.

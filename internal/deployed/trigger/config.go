@@ -99,12 +99,14 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 	// Read the inputs first, so that an invalid setting cannot unlock them.
 	inputs := getenv(InputsVariable)
 	value, _ := decode([]byte(inputs))
-	if c.inputs, _ = value.([]any); c.inputs == nil {
+	c.inputs, _ = value.([]any)
+	if c.inputs == nil {
 		c.garbled = inputs
 	}
 	var err error
 	if text := getenv(describe.Spec); text != "" {
-		if c.Settings, err = describe.ReadSpec(job.Spec{}, text); err != nil {
+		c.Settings, err = describe.ReadSpec(job.Spec{}, text)
+		if err != nil {
 			c.misnamed = strings.Contains(strings.ToLower(text), `"name"`)
 			c.native = inGo && c.misnamed
 			return c, err
@@ -137,7 +139,9 @@ func (c Config) validateSettings() error {
 		return errors.New(`the policy "queue" is not supported, because solotick does not store a queued tick's event for the handler: choose "wait"`)
 	}
 	if !c.Named() {
-		s.Name, s.Timeout = "function", 0 // each invocation supplies the real name and timeout
+		// Each invocation supplies the real name and timeout.
+		s.Name = "function"
+		s.Timeout = 0
 	}
 	err := s.Validate()
 	if err == nil {
@@ -226,7 +230,8 @@ func (c Config) MinTimeout() time.Duration {
 // ExceedsOldLimit reports whether releases that limit the timeout to [job.MaxTimeout] reject the
 // settings. Those releases accept a longer timeout of the function itself.
 func (c Config) ExceedsOldLimit() bool {
-	return !fits(c.derive(job.MaxTimeout)) || c.Named() && c.Settings.Timeout > job.MaxTimeout
+	setsLongTimeout := c.Named() && c.Settings.Timeout > job.MaxTimeout
+	return !fits(c.derive(job.MaxTimeout)) || setsLongTimeout
 }
 
 // Spec returns the settings of a lock for a function's configured timeout. It returns a

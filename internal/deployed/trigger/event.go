@@ -47,7 +47,8 @@ func (c Config) Classify(payload []byte) Event {
 // payload itself, unless the payload has the marker of a forced run or a continuation.
 func (c Config) Receive(payload []byte) (event Event, usual []byte) {
 	if usual, marked, found := cutMarker(payload); found {
-		if event = c.classify(usual); event.Guarantee == OncePerTick {
+		event = c.classify(usual)
+		if event.Guarantee == OncePerTick {
 			if marked.Force {
 				marked.Since = cmp.Or(marked.Since, event.Tick.Since)
 			}
@@ -68,7 +69,8 @@ func (c Config) classify(payload []byte) Event {
 	if !c.native {
 		return event
 	}
-	if event.Trigger = ""; event.Guarantee == Unlocked && isEmpty(payload) {
+	event.Trigger = ""
+	if event.Guarantee == Unlocked && isEmpty(payload) {
 		event.Guarantee = OneAtATime
 	}
 	if event.Guarantee == OncePerTick { // only solotick's own events can name a rerun or a partition
@@ -126,12 +128,15 @@ func classifyFields(value any) Event {
 		due, _ = fields["time"].(string)
 		complete = fields["detail"] != nil && !slices.ContainsFunc(envelopeKeys(), func(key string) bool { return fields[key] == nil })
 		event.Trigger, event.Tick = takeEnvelope(fields)
-	} else if due, _ = fields["tick"].(string); parseTime(due).IsZero() {
-		return Event{Guarantee: Unlocked}
 	} else {
+		due, _ = fields["tick"].(string)
+		if parseTime(due).IsZero() {
+			return Event{Guarantee: Unlocked}
+		}
 		event.Tick = takeTick(fields)
 	}
-	if event.Tick.Time = parseTime(due); event.Tick.Time.IsZero() { // no usable time, as in the Lambda console's sample event
+	event.Tick.Time = parseTime(due)
+	if event.Tick.Time.IsZero() { // no usable time, as in the Lambda console's sample event
 		return Event{Guarantee: OneAtATime, Trigger: event.Trigger}
 	}
 	if strings.HasPrefix(event.Tick.ID, manualID) {
@@ -186,7 +191,8 @@ func takeEnvelope(fields map[string]any) (trigger string, tick events.Tick) {
 func takeTick(fields map[string]any) events.Tick {
 	delete(fields, "tick")
 	tick := events.Tick{Source: events.KindSchedule}
-	if tick.ID, _ = fields["execution_id"].(string); tick.ID == "" {
+	tick.ID, _ = fields["execution_id"].(string)
+	if tick.ID == "" {
 		return takeForce(fields, tick)
 	}
 	delete(fields, "execution_id")

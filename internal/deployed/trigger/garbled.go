@@ -17,7 +17,8 @@ func (c Config) mentions(value any) (name string, mentioned bool) {
 	if c.garbled == "" {
 		return "", false
 	}
-	if name = inputName(encode(value)); strings.Contains(c.garbled, name) {
+	name = inputName(encode(value))
+	if strings.Contains(c.garbled, name) {
 		return name, true
 	}
 	w := wordMatch{words: splitWords(c.garbled + " " + unescape(c.garbled))}

@@ -38,7 +38,8 @@ const (
 
 // mark adds the marker for a forced tick or a continuation to a [OncePerTick] event.
 func (c Config) mark(event []byte, tick events.Tick) ([]byte, error) {
-	marker, query := forceMarker, url.Values{}
+	marker := forceMarker
+	query := url.Values{}
 	if !tick.Since.IsZero() {
 		query.Set("since", tick.Since.UTC().Format(time.RFC3339Nano))
 	}
@@ -52,7 +53,8 @@ func (c Config) mark(event []byte, tick events.Tick) ([]byte, error) {
 		query.Set("partition", strconv.Itoa(tick.Partition))
 	}
 	if tick.Source == events.KindContinuation {
-		if marker = continueMarker; tick.Time.Nanosecond() != 0 {
+		marker = continueMarker
+		if tick.Time.Nanosecond() != 0 {
 			query.Set("tick", tick.Time.UTC().Format(time.RFC3339Nano))
 		}
 	}
@@ -88,7 +90,8 @@ func cutMarker(payload []byte) (usual []byte, tick events.Tick, found bool) {
 		tick = events.Tick{Source: events.KindManual, Force: true, Since: parseTime(query.Get("since")), Rerun: query.Get("rerun")}
 	case marker+"?" == continueMarker:
 		tick = events.Tick{Source: events.KindContinuation, Time: parseTime(query.Get("tick")), Partitioned: query.Has("partition")}
-		if tick.Partition, err = strconv.Atoi(cmp.Or(query.Get("partition"), "0")); err != nil {
+		tick.Partition, err = strconv.Atoi(cmp.Or(query.Get("partition"), "0"))
+		if err != nil {
 			tick.Partition = -1 // the run rejects it
 		}
 	default:

@@ -25,7 +25,9 @@ func NativeAdvice(spec job.Spec) string {
 // observed returns the settings that the installation's observer reads from SOLOTICK_SPEC. It takes the
 // others from the function's configuration and triggers.
 func observed(spec job.Spec) job.Spec {
-	spec.Timeout, spec.MemoryMB, spec.Retries = 0, 0, 0
+	spec.Timeout = 0
+	spec.MemoryMB = 0
+	spec.Retries = 0
 	if spec.After == "" { // otherwise the job has no trigger
 		spec.Schedule, spec.TimeZone = "", ""
 	}

@@ -50,7 +50,8 @@ func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
 	text := s.Input
 	switch {
 	case s.Scheduler() && text == "":
-		event["source"], event["detail"] = "aws.scheduler", "{}"
+		event["source"] = "aws.scheduler"
+		event["detail"] = "{}"
 		return json.Marshal(event)
 	case s.Scheduler():
 		text = strings.NewReplacer("<aws.scheduler.scheduled-time>", at, "<aws.scheduler.schedule-arn>", s.ARN,
@@ -83,8 +84,9 @@ func (c Config) Payload(s Source, tick events.Tick) ([]byte, error) {
 		event, err = tickEvent(tick.Time, prefix), nil
 	}
 	continues := tick.Source == events.KindContinuation
+	needsNoMarker := !tick.Force && !continues
 	switch {
-	case err != nil || !tick.Force && !continues:
+	case err != nil || needsNoMarker:
 		return event, err
 	case c.Classify(event).Guarantee == OncePerTick:
 		return c.mark(event, tick)
@@ -150,7 +152,8 @@ func (s Source) transform(event map[string]any) (string, error) {
 		"aws.events.event.ingestion-time": event["time"], "aws.events.event.json": event,
 	}
 	for name, path := range s.Paths {
-		if values[name] = lookup(event, path); values[name] == nil {
+		values[name] = lookup(event, path)
+		if values[name] == nil {
 			return "", fmt.Errorf("invalid input path %q: must name a field of a scheduled event, such as $.time", path)
 		}
 	}

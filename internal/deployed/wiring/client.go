@@ -73,9 +73,12 @@ func (s *settings) awsConfig() (aws.Config, error) {
 		config.WithDefaultsMode(aws.DefaultsModeLegacy), // "auto" queries the metadata service
 	)
 	// LoadDefaultConfig has no option to ignore AWS_PROFILE or any other variable.
-	if _, profile := errors.AsType[config.SharedConfigProfileNotExistError](err); profile || err != nil && s.tolerant {
+	_, missingProfile := errors.AsType[config.SharedConfigProfileNotExistError](err)
+	tolerated := err != nil && s.tolerant
+	if missingProfile || tolerated {
 		cfg, err = fallbackConfig(), nil
-		cfg.Region, cfg.Credentials = s.region, keys
+		cfg.Region = s.region
+		cfg.Credentials = keys
 	}
 	if err != nil {
 		return aws.Config{}, fmt.Errorf("load AWS configuration: %w", err)

@@ -62,7 +62,8 @@ func RunLogger() *slog.Logger {
 // Lambda drops lines below the function's log level, so INFO records are raised to that level.
 // Otherwise successful runs would not be counted, and an alarm would fire.
 func newRunLogger(w io.Writer, level string) *slog.Logger {
-	written, least := min(threshold(level), slog.LevelInfo), max(threshold(level), slog.LevelInfo)
+	written := min(threshold(level), slog.LevelInfo)
+	least := max(threshold(level), slog.LevelInfo)
 	raise := func(groups []string, a slog.Attr) slog.Attr {
 		if len(groups) == 0 && a.Key == slog.LevelKey {
 			if l, is := a.Value.Any().(slog.Level); is && l < least && l >= slog.LevelInfo {

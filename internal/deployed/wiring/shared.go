@@ -57,7 +57,8 @@ func WithoutForeign(variables map[string]string, adopted, onLambda bool) (own ma
 		return own, nil
 	}
 	for _, v := range new(settings).connection() {
-		value, nonstandard := own[v.Name], v.Name == "DYNAMODB_ENDPOINT"
+		value := own[v.Name]
+		nonstandard := v.Name == "DYNAMODB_ENDPOINT"
 		switch {
 		case value == "" || !strings.Contains(v.Name, "ENDPOINT"):
 		case v.Set(value) != nil:

@@ -47,13 +47,15 @@ func (s settings) load(lookup func(string) (string, bool), client *dynamodb.Clie
 		return nil, err
 	}
 	app.AWS = cfg
-	if app.Locks, err = lockkit.New(client, s.lockTable, append(s.lockOptions(), locks...)...); err != nil {
+	app.Locks, err = lockkit.New(client, s.lockTable, append(s.lockOptions(), locks...)...)
+	if err != nil {
 		return nil, fmt.Errorf("wiring: %w", err)
 	}
 	if s.eventBus == "" {
 		return app, nil
 	}
-	if app.Bus, err = bus.New(s.eventBus, func() bus.Client { return s.eventBridgeClient(cfg) }); err != nil {
+	app.Bus, err = bus.New(s.eventBus, func() bus.Client { return s.eventBridgeClient(cfg) })
+	if err != nil {
 		return nil, fmt.Errorf("wiring: %w", err)
 	}
 	return app, nil

@@ -97,7 +97,8 @@ func (w *wrapper) awaitRuntime() error {
 	err := w.api.Await(w.runtime.ended)
 	w.initTime = 0
 	if !w.initStart.IsZero() {
-		w.initTime, w.initStart = time.Since(w.initStart), time.Time{}
+		w.initTime = time.Since(w.initStart)
+		w.initStart = time.Time{}
 	}
 	return err
 }
@@ -148,7 +149,8 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	defer end(nil)
 	ended := i.runtime.ended
 	defer context.AfterFunc(ended, func() { end(context.Cause(ended)) })()
-	event, began := *i.event, time.Now()
+	event := *i.event
+	began := time.Now()
 	if !i.runner.Config.Named() {
 		event.Event = i.delivery.For(run)
 	} else {

@@ -29,8 +29,11 @@ func start(command, environ []string, marker string) (*process, error) {
 	p := &process{ended: ended}
 	spawn := func(attributes *syscall.SysProcAttr) error {
 		p.cmd = exec.Command(command[0], command[1:]...) //nolint:noctx // kill ends it
-		p.cmd.Env, p.cmd.SysProcAttr = environ, attributes
-		p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+		p.cmd.Env = environ
+		p.cmd.SysProcAttr = attributes
+		p.cmd.Stdin = os.Stdin
+		p.cmd.Stdout = os.Stdout
+		p.cmd.Stderr = os.Stderr
 		return p.cmd.Start()
 	}
 	started := make(chan error)
@@ -67,7 +70,8 @@ func (p *process) wait() error {
 		case s := <-signals:
 			_ = p.cmd.Process.Signal(s) // it may have just exited
 		case err := <-exited:
-			if p.code = p.cmd.ProcessState.ExitCode(); p.code < 0 {
+			p.code = p.cmd.ProcessState.ExitCode()
+			if p.code < 0 {
 				p.code = 1
 			}
 			if err == nil {

@@ -68,8 +68,11 @@ func (t tree) stopMore(stopped map[int]processInfo) (found bool) {
 		if !running || p.started < t.root.started {
 			continue
 		}
-		if _, child := stopped[p.parent]; (child || t.ownsOrphan(p)) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
-			stopped[pid], found = p, true
+		_, child := stopped[p.parent]
+		inTree := child || t.ownsOrphan(p)
+		if inTree && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			stopped[pid] = p
+			found = true
 		}
 	}
 	return found
@@ -78,7 +81,9 @@ func (t tree) stopMore(stopped map[int]processInfo) (found bool) {
 func (t tree) ownsOrphan(p processInfo) bool {
 	// The runtime cannot have started a process that is older than itself, such as another
 	// wrapper's agent. Start times have a low resolution, so the process ID breaks a tie.
-	if p.group == os.Getpid() && p.pid != p.group && (p.started > t.root.started || p.pid > t.root.pid) {
+	afterRuntime := p.started > t.root.started || p.pid > t.root.pid
+	inWrapperGroup := p.group == os.Getpid() && p.pid != p.group
+	if inWrapperGroup && afterRuntime {
 		return true
 	}
 	environ, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid))

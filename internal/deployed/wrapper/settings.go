@@ -44,7 +44,8 @@ func parseSettings(variables map[string]string, onLambda bool) (s settings, errs
 	getenv := func(name string) string { return variables[name] }
 	addError := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	var err error
-	if s.config, err = trigger.Load(getenv); err != nil {
+	s.config, err = trigger.Load(getenv)
+	if err != nil {
 		errs = append(errs, err)
 	}
 	if err == nil && s.config.Named() && s.config.Settings.FinishWithin > 0 && getenv(describe.Continuations) != "true" {

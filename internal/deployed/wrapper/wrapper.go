@@ -118,8 +118,11 @@ func (w *wrapper) open() error {
 	if err != nil && s.config.Named() {
 		return err
 	}
-	w.runner.Invalid, s.api.Fence = err, s.api.Fence && err == nil
-	s.api.Client, s.api.Logger, s.api.MaxConnections = w.runner.Client, w.runner.Logger, maxConnections
+	w.runner.Invalid = err
+	s.api.Fence = s.api.Fence && err == nil
+	s.api.Client = w.runner.Client
+	s.api.Logger = w.runner.Logger
+	s.api.MaxConnections = maxConnections
 	w.runAPI, err = runapi.Listen(context.Background(), s.api)
 	return err
 }
@@ -141,7 +144,9 @@ func (w *wrapper) startRuntime() error {
 	if !w.runner.Config.Named() {
 		limit = runtimeapi.MaxPayload
 	}
-	w.runtime, w.api, w.restart = runtime, runtimeapi.NewServer(w.lambda, limit), false
+	w.runtime = runtime
+	w.api = runtimeapi.NewServer(w.lambda, limit)
+	w.restart = false
 	server := &http.Server{Handler: w.api, ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	if !w.onLambda { // a browser may run on this machine
 		server.Handler = loopback.GuardAPI(w.api)

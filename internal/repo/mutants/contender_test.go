@@ -5,11 +5,11 @@ func contenderMutants() []mutant {
 	return []mutant{
 		{"observation is timed from before the read", []edit{
 			{"acquire.go", "	failure    error ", "	asked      time.Duration\n	failure    error "},
-			{"acquire.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
-			{"acquire.go", "	now := a.t.clock.Now().Mono\n", "	now := a.t.clock.Now().Mono\n	if a.asked != 0 {\n		now, a.asked = a.asked, 0\n	}\n"},
+			{"acquire_request.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
+			{"acquire_request.go", "	now := a.t.clock.Now().Mono\n", "	now := a.t.clock.Now().Mono\n	if a.asked != 0 {\n		now, a.asked = a.asked, 0\n	}\n"},
 		}},
 		one("a takeover after half a lease", "observation.go", "add(add(o.since, o.lease), ", "add(add(o.since, o.lease/2), "),
-		one("a takeover after the contender's own lease", "acquire.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.lease = a.lease\n"),
+		one("a takeover after the contender's own lease", "acquire_request.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.lease = a.lease\n"),
 		one("takeover ignores the observed version", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "#lko = :lkso AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
 		one("takeover ignores the observed owner", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "(#lko = :lkso OR attribute_exists(#lko)) AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
 		one("a takeover does not raise the token", "expression.go", "		e.set, e.remove = join(setAcquire, setToken), \"\"\n", `		e.set, e.remove = join(setAcquire, setToken), ""
@@ -17,14 +17,14 @@ func contenderMutants() []mutant {
 			e.set += " - :lk1"
 		}
 `),
-		one("tokens of a new item start at 1", "acquire.go", "{ return sent.Wall.Milliseconds() + 1 }", "{ _ = sent; return 1 }"),
-		one("acquire without a response counts as successful", "acquire.go", "			return a.resolveFailedWrite(ctx, err)\n", `			if transient(err) {
+		one("tokens of a new item start at 1", "acquire_request.go", "{ return sent.Wall.Milliseconds() + 1 }", "{ _ = sent; return 1 }"),
+		one("acquire without a response counts as successful", "acquire_request.go", "			return a.resolveFailedWrite(ctx, err)\n", `			if transient(err) {
 				a.startLease(ctx, a.seen.token+1, version, sent)
 				return nil
 			}
 			return a.resolveFailedWrite(ctx, err)
 `),
-		one("retry does not recognize its own acquire", "acquire.go", "; own && r.owner == a.owner {", "; false && own && r.owner == a.owner {"),
+		one("retry does not recognize its own acquire", "acquire_request.go", "; own && r.owner == a.owner {", "; false && own && r.owner == a.owner {"),
 		one("every poll resets the observation", "observation.go", "return o.owner == r.owner && o.version == r.version", "return false"),
 		one("observation ignores a new version", "observation.go", "o.owner == r.owner && o.version == r.version", "o.owner == r.owner"),
 		one("first poll treats the holder as alive", "poll.go", "changed = !first && r.version", "changed = r.version"),

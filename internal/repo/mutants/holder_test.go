@@ -4,7 +4,7 @@ package mutants
 func holderMutants() []mutant {
 	return []mutant{
 		one("renewed lease is timed from the response", "renew.go", "		l.sent = sent\n", "		l.sent = now\n"),
-		one("acquired lease is timed from the response", "acquire.go", "	a.startLease(ctx, token, version, sent)\n", "	a.startLease(ctx, token, version, a.t.clock.Now())\n"),
+		one("acquired lease is timed from the response", "acquire_request.go", "	a.startLease(ctx, token, version, sent)\n", "	a.startLease(ctx, token, version, a.t.clock.Now())\n"),
 		one("the loss signal waits for the next renewal", "renew.go", "l.timer.Reset(min(d, l.remainingLocked(now)))", "l.timer.Reset(d)"),
 		one("a failed renewal prolongs the lease", "renew.go", "	l.failures++\n", "	l.failures++\n	l.sent = now\n"),
 		one("late response revives an ended lease", "renew.go", `	if ended := l.check(now); ended != nil {

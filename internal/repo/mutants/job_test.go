@@ -18,7 +18,7 @@ func rowMutants() []mutant {
 		one("the closing token ignores partition tokens", "singleton/admit.go", "return slices.Max(tokens),", "return 0 * slices.Max(tokens),"),
 		one("a later tick inherits the cursor", "singleton/internal/plan/plan.go", "p.Next = newest\n\t}\n\treturn p, nil", "p.Tick = newest\n\t}\n\treturn p, nil"),
 		one("failures move the start of the first interval", "singleton/internal/plan/plan.go", "!stored.IsZero() && stored.Before(p.Since)", "!stored.IsZero() && false"),
-		one("a resumed interval forgets its gap", "singleton/internal/plan/plan.go", "= c.Since, c.GapFrom", "= c.Since, time.Time{}"),
+		one("a resumed interval forgets its gap", "singleton/internal/plan/plan.go", "p.GapFrom = c.GapFrom", "p.GapFrom = time.Time{}"),
 	}
 }
 
@@ -51,8 +51,8 @@ func tickMutants() []mutant {
 		one("stop request applies to any holder", "singleton/internal/plan/declined.go", "err == nil && stop.Token == token", "err == nil"),
 		one("acquire keeps the previous stop request", "singleton/extension.go", "\tadd.Delete(lockkit.AttrStop) //", "\t//"),
 		one("an acquire forgets the cursor", "singleton/extension.go", "\tadd.Delete(lockkit.AttrStop) //", "\tadd.Delete(lockkit.AttrStop)\n\tadd.Delete(lockkit.AttrCursor)\n\t//"),
-		one("an interval begins after the last completed tick", "singleton/internal/plan/plan.go", "= Ordinary, done,", "= Ordinary, done.Add(time.Minute),"),
-		one("an interval begins before the last completed tick", "singleton/internal/plan/plan.go", "= Ordinary, done,", "= Ordinary, done.Add(-time.Minute),"),
+		one("an interval begins after the last completed tick", "singleton/internal/plan/plan.go", "p.Since = done", "p.Since = done.Add(time.Minute)"),
+		one("an interval begins before the last completed tick", "singleton/internal/plan/plan.go", "p.Since = done", "p.Since = done.Add(-time.Minute)"),
 		one("a run does not get the cursor", "singleton/internal/plan/plan.go", "p = p.inherit(c)\n", "p = p.inherit(c)\n\tp.Cursor = \"\"\n"),
 		one("unfinished newer tick is ignored", "singleton/internal/plan/plan.go", "!stored.Tick.After(done) {", "!stored.Tick.After(done) || stored.Tick.After(newest) {"),
 		one("a run gives up on a dead holder too early", "singleton/acquire.go", "clock.AfterFunc(c.lease+c.locks", "clock.AfterFunc(c.lease/2-c.spec.ContendMargin+c.locks"),
@@ -64,16 +64,16 @@ func tickMutants() []mutant {
 func commitMutants() []mutant {
 	return []mutant{
 		one("a transaction does not raise the step", "singleton/internal/txn/txn.go", "	step++ //", "	//"),
-		one("each retry of a transaction uses a new step", "singleton/internal/txn/txn.go", "		tx.state = txInFlight\n", "		tx.state = txInFlight\n	} else {\n		tx.step++\n"),
-		one("canceled request can be applied late", "singleton/internal/txn/txn.go", `OR #step <= :known"`, `OR #step <= :known OR #step <= :step"`),
-		one("failed checkpoint can be applied with the next one", "singleton/internal/txn/txn.go", `OR #step <= :known"`, `OR #step <= :known OR #step < :step"`),
+		one("each retry of a transaction uses a new step", "singleton/internal/txn/item.go", "		tx.state = txInFlight\n", "		tx.state = txInFlight\n	} else {\n		tx.step++\n"),
+		one("canceled request can be applied late", "singleton/internal/txn/item.go", `OR #step <= :known"`, `OR #step <= :known OR #step <= :step"`),
+		one("failed checkpoint can be applied with the next one", "singleton/internal/txn/item.go", `OR #step <= :known"`, `OR #step <= :known OR #step < :step"`),
 		one("a Commit does not complete its tick", "singleton/internal/plan/write.go", "\tp.Complete(add)\n", "\tp.Complete(add)\n\tif p.Kind != Rerun {\n\t\tadd.Set = append(add.Set[:1], add.Set[2:]...)\n\t}\n"),
 		one("a Commit leaves the cursor", "singleton/internal/plan/write.go", "\tp.Complete(add)\n", "\tp.Complete(add)\n\tif p.Kind != Rerun {\n\t\tadd.Remove = add.Remove[1:]\n\t\tdelete(add.Names, \"#cursor\")\n\t}\n"),
-		one("applied Commit is not detected after a lost response", "singleton/internal/txn/txn.go", "	case tx.state.unresolved() && t.shown >= tx.step:", "	case false:"),
+		one("applied Commit is not detected after a lost response", "singleton/internal/txn/item.go", "	case tx.state.unresolved() && t.shown >= tx.step:", "	case false:"),
 		one("Commit without a response counts as failed", "singleton/internal/txn/txn.go", "t.last.state = txUnknown", "t.last.state = txRejected"),
 		one("Commit without a response counts as applied", "singleton/internal/txn/txn.go", "t.last.state = txUnknown", "t.last.state = txApplied"),
-		one("returning nil after a failed Commit completes the tick", "singleton/internal/txn/txn.go", "	case t.commitErr != nil:", "	case false:"),
-		one("returning nil after a failed checkpoint completes the tick", "singleton/internal/txn/txn.go", "	case t.last.state == txLost && !t.last.commit:", "	case false:"),
+		one("returning nil after a failed Commit completes the tick", "singleton/internal/txn/result.go", "	case t.commitErr != nil:", "	case false:"),
+		one("returning nil after a failed checkpoint completes the tick", "singleton/internal/txn/result.go", "	case t.last.state == txLost && !t.last.commit:", "	case false:"),
 	}
 }
 
@@ -89,6 +89,6 @@ func outcomeMutants() []mutant {
 		one("release after a takeover counts as successful", "singleton/finish.go", "\tcase completed && gone:\n", "\tcase completed && gone:\n\t\treturn verdict{outcome: Completed}\n\tcase false:\n"),
 		one("a failed run is recorded as completed", "singleton/ending.go", "\tadd.Put(lockkit.AttrPrev, e.record.Value())\n\tswitch", "\tshown := e.record\n\tshown.Outcome = string(Completed)\n\tadd.Put(lockkit.AttrPrev, shown.Value())\n\tswitch"),
 		one("a holder that released is reported as dead", "singleton/acquire.go", "\tif !r.Ended.IsZero() {", "\tif false {"),
-		one("the record does not name its holder", "singleton/extension.go", "e.record.Started = w.Owner,", "e.record.Started = e.record.RequestID,"),
+		one("the record does not name its holder", "singleton/extension.go", "e.record.Owner = w.Owner", "e.record.Owner = e.record.RequestID"),
 	}
 }

@@ -18,7 +18,7 @@ func targetedMutants() map[target]mutant {
 		{singletonDir, "TestTickOrderNoticesWaiterThatJoinsDuringAcquire"}: one("an acquire accepts any waiting list",
 			"singleton/internal/plan/order.go", `"#waiting = :seenWaiting"`, `"#waiting = :seenWaiting OR attribute_exists(#waiting)"`),
 		{singletonDir, "TestItemsCountsOnlyConsecutiveSkips"}: one("Items keeps the skip count after a success",
-			"singleton/itemlist.go", `at.Skips, at.BeforeSkips = 0, ""`, "at.Skips--"),
+			"singleton/itemlist.go", "at.Skips = 0\n\t\tat.BeforeSkips = \"\"", "at.Skips--"),
 		{observerDir, "TestNightlyJobCatchesUpNextNight"}: one("a newer tick starts no period",
 			"singleton/internal/wire/chain.go", "c.Began.IsZero() || !c.Granted.Equal(p.Pending)", "c.Began.IsZero()"),
 		{observerDir, "TestObserverLeavesLiveHolderAlone"}: one("the observer ignores live holders",

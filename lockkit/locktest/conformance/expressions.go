@@ -87,7 +87,9 @@ func reservedWords(ctx context.Context, b *checker) {
 			e.update += ", "
 		}
 		e.update += "#" + word + " = :" + word
-		e.names["#"+word], e.values[":"+word], want[word] = word, s(word), s(word)
+		e.names["#"+word] = word
+		e.values[":"+word] = s(word)
+		want[word] = s(word)
 	}
 	err := b.update(ctx, b.key(""), e)
 	b.ok("aliased reserved words", err)
@@ -114,7 +116,8 @@ func manyOperands(ctx context.Context, b *checker) {
 	values := item{}
 	for i := range operands {
 		p := fmt.Sprintf(":v%02d", i)
-		list, values[p] = append(list, p), s(fmt.Sprint("version-", i))
+		list = append(list, p)
+		values[p] = s(fmt.Sprint("version-", i))
 	}
 	condition := "#v IN (" + strings.Join(list, ", ") + ")"
 	for version, want := range map[string]bool{"version-0": true, "version-94": true, "version-95": false} {

@@ -183,7 +183,8 @@ func indexPages(ctx context.Context, b *checker) {
 	var got, sizes []string
 	for range maxIndexReads {
 		var err error
-		if got, sizes, err = b.pages(ctx, limit); !b.ok("Query", err) {
+		got, sizes, err = b.pages(ctx, limit)
+		if !b.ok("Query", err) {
 			return
 		}
 		if len(got) >= items || !wait.For(ctx, pollInterval) {
@@ -217,7 +218,8 @@ func (b *checker) pages(ctx context.Context, limit int32) (positions, sizes []st
 		}
 		size, _ := number(len(out.Items)).(*types.AttributeValueMemberN)
 		sizes = append(sizes, size.Value)
-		if in.ExclusiveStartKey = out.LastEvaluatedKey; len(in.ExclusiveStartKey) == 0 {
+		in.ExclusiveStartKey = out.LastEvaluatedKey
+		if len(in.ExclusiveStartKey) == 0 {
 			return positions, sizes, nil
 		}
 	}

@@ -136,7 +136,8 @@ func (b *checker) contend(ctx context.Context, contender lockkit.Client) {
 
 func oneWinner(ctx context.Context, b *checker) {
 	const contenders = 12
-	leases, errs := make([]*lockkit.Lease, contenders), make([]error, contenders)
+	leases := make([]*lockkit.Lease, contenders)
+	errs := make([]error, contenders)
 	var all sync.WaitGroup
 	for i := range contenders {
 		locks := b.process(b.client, "")
@@ -255,7 +256,9 @@ func failover(ctx context.Context, b *checker) {
 	defer cancel()
 	watcher := locktest.NewWatcher(b.client)
 	first, second := b.process(b.client, "pod-1"), b.process(watcher, "pod-2")
-	stop, leading, done := make(chan struct{}), make(chan string), make(chan error, 2)
+	stop := make(chan struct{})
+	leading := make(chan string)
+	done := make(chan error, 2)
 	lead := func(locks *lockkit.LockTable, until <-chan struct{}) {
 		done <- locks.RunAsLeader(ctx, b.id, lease, func(work context.Context) error {
 			select {

@@ -54,7 +54,8 @@ func readChain(s *State, item lockkit.Item, now time.Time) {
 		return
 	}
 	retry := p.Retry(item)
-	s.progress, s.WaitUntil = p.Chain, retry.Wait
+	s.progress = p.Chain
+	s.WaitUntil = retry.Wait
 	s.Chain = &Chain{
 		Tick: p.Unfinished(), Started: p.Chain.Began, Deadline: p.Deadline(), Checkpointed: p.Cursor.Saved,
 		Invocations: p.Chain.Deliveries + retry.Total, Attempts: retry.Attempts, PeriodAttempts: retry.PeriodAttempts, NextAttempt: retry.Next,

@@ -44,7 +44,8 @@ func (r response) changed(op, want string) error {
 // send sends a conditional write and retries transient errors.
 func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (response, error) {
 	var err error
-	if u.Key, err = c.key(job); err != nil {
+	u.Key, err = c.key(job)
+	if err != nil {
 		return response{}, c.fail(job, op, err)
 	}
 	if ctx.Err() != nil {
@@ -151,7 +152,7 @@ func (e *ChangedError) Error() string {
 
 // Is matches [ErrChanged], and also [ErrNoAnswer] if Unanswered is set.
 func (e *ChangedError) Is(target error) bool {
-	return target == ErrChanged || e.Unanswered && target == ErrNoAnswer
+	return target == ErrChanged || (e.Unanswered && target == ErrNoAnswer)
 }
 
 // PausedError reports that the job is already paused. It matches [ErrPaused]. Use

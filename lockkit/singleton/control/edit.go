@@ -56,7 +56,8 @@ func (s State) resumesCursor() bool {
 // interval stays the same.
 func (s State) cursorAt(data string) wire.Cursor {
 	c := s.cursor
-	c.Tick, c.Data = s.CursorTick, data
+	c.Tick = s.CursorTick
+	c.Data = data
 	return c
 }
 
@@ -172,9 +173,11 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 
 // checkOutstanding returns an error unless the tick is due and not yet completed.
 func (c *Controls) checkOutstanding(seen State, op string, tick time.Time) error {
-	after, now := cmp.Or(seen.start(), wire.NoStart()), time.Now()
+	after := cmp.Or(seen.start(), wire.NoStart())
+	now := time.Now()
 	// A tick that a run has started is due, even if the local clock is behind.
-	if !tick.After(after) || tick.After(now) && !tick.Equal(seen.CursorTick) {
+	notDue := tick.After(now) && !tick.Equal(seen.CursorTick)
+	if !tick.After(after) || notDue {
 		return c.invalid(seen, op, "tick %s is out of range: must be after %s and not in the future", format(tick), format(after))
 	}
 	return nil
@@ -223,6 +226,7 @@ func (c *Controls) apply(ctx context.Context, seen State, e edit) error {
 	case err != nil:
 		return err
 	case r.rejected && (!r.uncertain || r.now.Token != token || !e.applied(r.now)):
+		// No earlier attempt of this request was applied, so another client has changed the item.
 		return r.changed(e.op, fmt.Sprintf("a free lock with token %d", seen.Token))
 	case seen.partitionOf != "":
 		if err := c.Renew(ctx, seen.partitionOf); err != nil && !errors.Is(err, ErrNoChain) {

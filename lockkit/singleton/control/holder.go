@@ -83,7 +83,9 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 	if seen.Run != nil {
 		record = wire.Record(*seen.Run)
 	}
-	record.Ended, record.Outcome, record.Err = time.Now().UTC().Truncate(time.Millisecond), wire.Released, by+": "+why
+	record.Ended = time.Now().UTC().Truncate(time.Millisecond)
+	record.Outcome = wire.Released
+	record.Err = by + ": " + why
 	r, err := c.send(ctx, seen.Job, "release", wire.Update{
 		// Keep the record version: contenders would treat a new version as a heartbeat.
 		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #until, #run",

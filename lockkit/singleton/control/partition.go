@@ -71,12 +71,16 @@ func (c *Controls) readPartitions(ctx context.Context, s *State, item lockkit.It
 		}
 		state, err := c.decode(name, item)
 		state.partitionOf = s.Job
-		p, retry := Partition{Index: i, Status: partitionStatus(state, s.CursorTick), State: state}, progress.Retry(item)
+		p := Partition{Index: i, Status: partitionStatus(state, s.CursorTick), State: state}
+		retry := progress.Retry(item)
 		if p.Status != PartitionDone {
-			p.Attempts, p.PeriodAttempts, p.NextAttempt = retry.Attempts, retry.PeriodAttempts, retry.Next
+			p.Attempts = retry.Attempts
+			p.PeriodAttempts = retry.PeriodAttempts
+			p.NextAttempt = retry.Next
 		}
 		p.State.WaitUntil = retry.Wait
-		s.Partitions[i], invocations[i] = p, retry.Total
+		s.Partitions[i] = p
+		invocations[i] = retry.Total
 		return err
 	})
 	if err != nil {
@@ -99,11 +103,17 @@ func partitionStatus(s State, tick time.Time) PartitionStatus {
 		return PartitionRunning
 	case !s.Tick.Before(tick):
 		return PartitionDone
-	case s.Held(), s.Prev != nil && s.Prev.Tick.Equal(tick) && (s.Prev.Ended.IsZero() || s.Prev.Outcome == wire.Released || outcomes.IsError(s.Prev.Outcome)):
+	case s.Held(), s.Prev != nil && s.Prev.Tick.Equal(tick) && crashedOrFailed(s.Prev):
 		return PartitionFailed
 	default:
 		return PartitionWaiting
 	}
+}
+
+// crashedOrFailed reports whether a run never ended, was released by an operator, or ended with an
+// error.
+func crashedOrFailed(r *Record) bool {
+	return r.Ended.IsZero() || r.Outcome == wire.Released || outcomes.IsError(r.Outcome)
 }
 
 // skipOpenTick skips an unfinished partitioned tick in three steps. It records the skip and
@@ -122,7 +132,8 @@ func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, c
 		closing.minToken = max(closing.minToken, p.Token+1)
 	}
 	open := seen.cursor
-	open.Open.Skip, gap.To = true, open.Tick
+	open.Open.Skip = true
+	gap.To = open.Tick
 	err = c.apply(ctx, seen, edit{
 		op: closing.op, set: lockkit.Item{lockkit.AttrCursor: open.Value(), lockkit.AttrGap: gap.Value()},
 		applied: func(s State) bool { return s.cursor.Open.Skip },

@@ -84,7 +84,8 @@ func (c *Controls) pause(ctx context.Context, job string, p Pause, replaces stri
 		}
 		u.Condition = "attribute_not_exists(#key) OR #type = :lock AND (attribute_not_exists(#paused) OR NOT attribute_type(#paused.#id, :string) OR #paused.#id = :empty OR #paused.#until <= :now)"
 		u.Names["#until"] = wire.KeyUntil
-		u.Values[":string"], u.Values[":empty"] = attribute.String("S"), attribute.String("")
+		u.Values[":string"] = attribute.String("S")
+		u.Values[":empty"] = attribute.String("")
 		u.Values[":now"] = attribute.Number(now.UnixMilli())
 	}
 	r, err := c.send(ctx, job, op, u)
@@ -113,7 +114,8 @@ func (p Pause) prepare(now time.Time) (Pause, error) {
 	if !p.Until.IsZero() && !p.Until.After(now) {
 		return Pause{}, fmt.Errorf("control: invalid pause expiry %s: must be after the current time, %s", p.Until.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
-	p.ID, p.At = rand.Text()[:idLength], now.UTC().Truncate(time.Millisecond)
+	p.ID = rand.Text()[:idLength]
+	p.At = now.UTC().Truncate(time.Millisecond)
 	if !p.Until.IsZero() {
 		p.Until = p.Until.UTC().Truncate(time.Millisecond)
 	}

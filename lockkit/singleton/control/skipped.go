@@ -29,7 +29,8 @@ func (c *Controls) SelectSkipped(ctx context.Context, seen State, rerunID string
 	}
 	if token, _ := attribute.Integer(item[lockkit.AttrFence]); token == seen.Token && seen.Exists {
 		skips := wire.ReadSkips(item)
-		skips.RetryID, skips.Retry = rerunID, items
+		skips.RetryID = rerunID
+		skips.Retry = items
 		if err = store.Swap(ctx, seen.Job, item, lockkit.Item{wire.AttrSkipped: skips.Value()}); err == nil {
 			return nil
 		}

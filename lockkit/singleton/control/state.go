@@ -192,7 +192,11 @@ func (c *Controls) decode(job string, item lockkit.Item) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	s.Owner, s.Holder, s.Token, s.Lease, s.Version = lock.Owner, lock.Holder, lock.Token, lock.Lease, lock.Version
+	s.Owner = lock.Owner
+	s.Holder = lock.Holder
+	s.Token = lock.Token
+	s.Lease = lock.Lease
+	s.Version = lock.Version
 	if !lock.Sent.IsZero() {
 		s.Renewed = lock.Sent.UTC()
 	}
@@ -230,16 +234,19 @@ func readProgress(s *State, item lockkit.Item) {
 	if s.Token == math.MaxInt64 {
 		addInvalid(s, "no run can start", fmt.Errorf("invalid lock attribute %q: fencing token %d is too large to increment; use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
 	}
-	if s.Tick, err = wire.DoneTick(item); err != nil {
+	s.Tick, err = wire.DoneTick(item)
+	if err != nil {
 		addInvalid(s, "every tick fails unless it is forced", err)
 	}
 	if gap := wire.ReadGap(item); gap != (wire.Gap{}) {
 		s.Gap = new(Gap(gap))
 	}
-	if s.Pending, err = wire.PendingTick(item); err != nil {
+	s.Pending, err = wire.PendingTick(item)
+	if err != nil {
 		addInvalid(s, "every tick fails under the queue policy unless it is forced", err)
 	}
-	if s.Step, err = wire.ReadStep(item); err == nil {
+	s.Step, err = wire.ReadStep(item)
+	if err == nil {
 		_, err = wire.NextStep(item)
 	}
 	if err != nil {
@@ -250,7 +257,8 @@ func readProgress(s *State, item lockkit.Item) {
 		addInvalid(s, "every tick fails", err)
 	}
 	skips := wire.ReadSkips(item)
-	s.Skipped, s.SkippedTotal = skips.All(), skips.Total
+	s.Skipped = skips.All()
+	s.SkippedTotal = skips.Total
 	rerun, err := wire.ReadRerun(item)
 	if err != nil {
 		addInvalid(s, "every forced rerun fails", err)
@@ -260,15 +268,21 @@ func readProgress(s *State, item lockkit.Item) {
 	}
 	if rerun.Unfinished() && !rerun.InCursor {
 		s.rerun = rerun
-		if last := cmp.Or(s.Run, s.Prev, &Record{}); item[lockkit.AttrCursor] == nil && !s.Pending.After(s.Tick) && !last.Tick.After(s.Tick) {
-			c, s.showsRerun = rerun.Cursor, true
+		last := cmp.Or(s.Run, s.Prev, &Record{})
+		noUnfinishedTick := item[lockkit.AttrCursor] == nil && !s.Pending.After(s.Tick) && !last.Tick.After(s.Tick)
+		if noUnfinishedTick {
+			c = rerun.Cursor
+			s.showsRerun = true
 		}
 	}
-	s.Cursor, s.CursorTick, s.cursor = c.Data, c.Tick, c
+	s.Cursor = c.Data
+	s.CursorTick = c.Tick
+	s.cursor = c
 	s.restart = wire.Restart(item)
 	s.upstreamGap = wire.ReadUpstream(item).Gap
 	if s.Tick.IsZero() {
-		if s.firstStart, err = wire.Start(item); err != nil {
+		s.firstStart, err = wire.Start(item)
+		if err != nil {
 			addInvalid(s, "every tick fails", err)
 		}
 	}

@@ -64,7 +64,10 @@ func (s Spec) checkName(report reportFunc) {
 // adds up are valid.
 func (s Spec) checkDurations(report reportFunc) bool {
 	ok := true
-	bad := func(format string, args ...any) { ok = false; report(format, args...) }
+	bad := func(format string, args ...any) {
+		ok = false
+		report(format, args...)
+	}
 	switch {
 	case s.Lease == 0:
 	case s.Lease < MinLease || s.Lease > MaxLease:

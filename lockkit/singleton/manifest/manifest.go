@@ -129,7 +129,8 @@ func (m Manifest) Parameters(stack string) ([]Parameter, error) {
 			if err != nil {
 				return nil, fmt.Errorf("manifest: %w", err)
 			}
-			if value = escapeBraces.Replace(string(raw)); n <= 1 || len(value) <= freeSize {
+			value = escapeBraces.Replace(string(raw))
+			if n <= 1 || len(value) <= freeSize {
 				break
 			}
 		}

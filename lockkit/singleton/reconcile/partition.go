@@ -18,7 +18,8 @@ import (
 func (r *Reconciler) continuePartitions(ctx context.Context, j Job, p wire.Progress, why prompt, only *int) (wire.Progress, error) {
 	var noted atomic.Bool
 	err := wire.EachPartition(p.Cursor.Open.Count, func(partition int) error {
-		if p.Cursor.Open.Done[partition] || only != nil && *only != partition {
+		ignored := only != nil && *only != partition
+		if p.Cursor.Open.Done[partition] || ignored {
 			return nil
 		}
 		name := job.PartitionLock(j.Name, partition)
@@ -27,7 +28,8 @@ func (r *Reconciler) continuePartitions(ctx context.Context, j Job, p wire.Progr
 			return err
 		}
 		t := target{name: name, item: item, tick: events.Tick{Partitioned: true, Partition: partition}}
-		if t.lock, err = r.store.Locks.Read(name, item); err != nil {
+		t.lock, err = r.store.Locks.Read(name, item)
+		if err != nil {
 			return err
 		}
 		if t.phase(p, time.Now()) == phase.Done { // the closing run takes over from a dead holder

@@ -47,7 +47,9 @@ type Job struct {
 func JobOf(spec job.Spec) Job {
 	j := Job{Name: spec.Name, FinishWithin: spec.FinishWithin, Lease: spec.Lease, MaxAge: spec.MaxAge}
 	if spec.After != "" {
-		j.After, j.Schedule, j.TimeZone = spec.After, spec.Schedule, spec.TimeZone
+		j.After = spec.After
+		j.Schedule = spec.Schedule
+		j.TimeZone = spec.TimeZone
 	}
 	return j
 }
@@ -124,7 +126,9 @@ func (r *Reconciler) Check(ctx context.Context, j Job, missed time.Time) error {
 	if j.After != "" {
 		return r.follow(ctx, j, onCheck, missed)
 	}
-	if age := time.Since(missed); age < 0 || age > max(j.FinishWithin, minMissedAge) || j.MaxAge > 0 && age > j.MaxAge {
+	age := time.Since(missed)
+	expired := j.MaxAge > 0 && age > j.MaxAge
+	if age < 0 || age > max(j.FinishWithin, minMissedAge) || expired {
 		missed = time.Time{}
 	}
 	missed = missed.UTC().Truncate(time.Millisecond)
@@ -150,7 +154,8 @@ func (r *Reconciler) reconcile(ctx context.Context, j Job, why prompt, next newT
 	}
 	if err == nil && !awaitsPartitions(p) {
 		t := target{name: j.Name, item: p.Item}
-		if t.lock, err = r.store.Locks.Read(j.Name, p.Item); err == nil {
+		t.lock, err = r.store.Locks.Read(j.Name, p.Item)
+		if err == nil {
 			err = r.attempt(ctx, j, p, t, why)
 		}
 	}
@@ -187,6 +192,7 @@ func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, t targ
 	case err != nil:
 		return fmt.Errorf("cannot record the invocation attempt on the lock item: %w", err)
 	}
-	t.tick.Time, t.tick.Source = p.Unfinished(), events.KindContinuation
+	t.tick.Time = p.Unfinished()
+	t.tick.Source = events.KindContinuation
 	return r.invoker.Invoke(ctx, j.Name, t.tick)
 }

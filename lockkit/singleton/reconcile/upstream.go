@@ -62,9 +62,12 @@ func (r *Reconciler) readUpstream(ctx context.Context, j Job) (u upstream, _ err
 		if i == 0 || done.Before(u.done) {
 			u.done = done
 		}
-		u.tick, u.gaps = u.done, append(u.gaps, wire.ReadGaps(item)...)
+		u.tick = u.done
+		u.gaps = append(u.gaps, wire.ReadGaps(item)...)
 		u.busy = u.busy || r.stillRuns(name, item, done)
-		if last, _ := wire.ReadRecord(item[lockkit.AttrPrev]); last.Outcome == outcomes.Completed && last.Tick.Equal(done) && last.Ended.After(j.Deployed) {
+		last, _ := wire.ReadRecord(item[lockkit.AttrPrev])
+		completedTick := last.Outcome == outcomes.Completed && last.Tick.Equal(done)
+		if completedTick && last.Ended.After(j.Deployed) {
 			starts = append(starts, intervalStart(item, done))
 		}
 	}
@@ -119,7 +122,12 @@ func (u upstream) apply(p *wire.Progress) (tick time.Time) {
 		return time.Time{}
 	}
 	p.Upstream = wire.Upstream{Read: true, Done: u.done, Gap: gap}
-	if !p.Done.IsZero() || before.Read && u.tick.After(before.Done) || !before.Read && u.recent || !u.wanted.IsZero() && !u.tick.Before(u.wanted) {
+	// A job's first tick must be known to be new. Otherwise it may precede the deployment.
+	hasRun := !p.Done.IsZero()
+	newSinceLastRead := before.Read && u.tick.After(before.Done)
+	newSinceDeployment := !before.Read && u.recent
+	reachesWanted := !u.wanted.IsZero() && !u.tick.Before(u.wanted)
+	if hasRun || newSinceLastRead || newSinceDeployment || reachesWanted {
 		return u.tick
 	}
 	return time.Time{}

@@ -124,7 +124,8 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	if undisturbed.point.Err != nil {
 		return r, fmt.Errorf("singletontest: job %q fails without any injected fault: %s", spec.Name, undisturbed.point)
 	}
-	r.Requests, c.deliveries = undisturbed.requests, undisturbed.deliveries
+	r.Requests = undisturbed.requests
+	c.deliveries = undisturbed.deliveries
 	r.WithoutTick = c.world(t, 0, disturbance{name: withoutTick}, (*scenario).withoutTick).point
 	for _, d := range disturbances() {
 		for n := 1; ; n++ {
@@ -175,7 +176,8 @@ func (c *crash) world(t *testing.T, n int, d disturbance, followUp func(*scenari
 				s.fail("check: %w", err)
 			}
 		}
-		got.point.Story, got.point.Err = s.log, errors.Join(s.errs...)
+		got.point.Story = s.log
+		got.point.Err = errors.Join(s.errs...)
 	})
 	return got
 }
@@ -185,7 +187,8 @@ func (c *crash) world(t *testing.T, n int, d disturbance, followUp func(*scenari
 func (c *crash) completeEarlierTick(w *World) {
 	earlier := events.Tick{Time: c.first.Add(c.first.Sub(c.next))} // a manual tick, so MaxAge does not apply
 	spec := c.spec
-	spec.FinishWithin, spec.Partitions = 0, 0
+	spec.FinishWithin = 0
+	spec.Partitions = 0
 	doNothing := func(context.Context, *singleton.Run) error { return nil }
 	if _, err := singleton.Do(w.T.Context(), w.lockTable(w.Client(), "before"), spec, earlier, doNothing); err != nil {
 		w.T.Fatal(err)
@@ -214,7 +217,9 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 		return s.followChain(s.first)
 	}
 	// Allow one extra delivery for the fault.
-	limit, due, target := s.deliveries, s.first, s.first
+	limit := s.deliveries
+	due := s.first
+	target := s.first
 	if s.d.faultKind != noFault {
 		limit++
 	}
@@ -229,12 +234,16 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 		case e := <-i.ended:
 			s.ended(i, e)
 			if e.Result.Outcome == singleton.Expired {
-				due, target, attempt = s.next, s.next, 0 // only the next tick can cover an expired tick
+				// Only the next tick can cover an expired tick.
+				due = s.next
+				target = s.next
+				attempt = 0
 				limit = deliveries + s.deliveriesForBoth()
 			}
 		case <-i.process.halted:
 			if s.d.faultKind.freezes() {
-				frozen, pause = append(frozen, i), 0
+				frozen = append(frozen, i)
+				pause = 0
 				s.note(i, "stalls")
 			} else if v := i.process.panicked(); v != nil {
 				s.note(i, Ended{Panic: v}.String())
@@ -242,7 +251,9 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 				s.note(i, "dies")
 			}
 			if s.d.next {
-				due, target, attempt = s.next, s.next, 0
+				due = s.next
+				target = s.next
+				attempt = 0
 				limit = deliveries + s.deliveriesForBoth()
 			}
 		}
@@ -304,7 +315,7 @@ func (s *scenario) redeliver() (needsCheck bool) {
 func (s *scenario) withoutTick() (needsCheck bool) {
 	before := len(s.w.Requests())
 	p := s.w.Process()
-	i := invocation{p, events.Tick{}, p.Start(s.spec, s.program, events.Tick{Source: events.KindManual})}
+	i := invocation{process: p, ended: p.Start(s.spec, s.program, events.Tick{Source: events.KindManual})}
 	e := <-i.ended
 	s.ended(i, e)
 	if e.Panic != nil {
@@ -335,7 +346,7 @@ func (s *scenario) start(tick events.Tick) invocation {
 		s.added = true
 	}
 	p := s.w.Process()
-	return invocation{p, tick, p.Start(s.spec, s.program, tick)}
+	return invocation{process: p, tick: tick, ended: p.Start(s.spec, s.program, tick)}
 }
 
 func (s *scenario) note(i invocation, what string) {

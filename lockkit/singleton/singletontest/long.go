@@ -39,7 +39,8 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	time.Sleep(time.Until(tick.Time))
 	invoke := func(tick events.Tick, delay time.Duration) Ended {
 		time.Sleep(delay)
-		ended, timeout := w.Process().Start(spec, program, tick), time.NewTimer(cmp.Or(spec.Timeout, job.MaxTimeout))
+		ended := w.Process().Start(spec, program, tick)
+		timeout := time.NewTimer(cmp.Or(spec.Timeout, job.MaxTimeout))
 		defer timeout.Stop()
 		select {
 		case e := <-ended:
@@ -49,7 +50,8 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 		}
 	}
 	var results []Ended
-	d, first := w.newDriver(spec, tick.Time), []events.Tick{tick}
+	d := w.newDriver(spec, tick.Time)
+	first := []events.Tick{tick}
 	if spec.After != "" {
 		first, _ = d.Reconcile(w.T.Context(), nil) // the driver logs errors
 	}
@@ -61,7 +63,8 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	}
 	checks := time.NewTicker(overdue.WorkEvery)
 	defer checks.Stop()
-	d.Invoke, d.Checks = func(tick events.Tick) Ended { return invoke(tick, deliveryTime) }, checks.C
+	d.Invoke = func(tick events.Tick) Ended { return invoke(tick, deliveryTime) }
+	d.Checks = checks.C
 	d.Ended = func(e Ended) (singleton.Result, error) {
 		if e.World != nil { // the run has ended
 			results = append(results, e)
@@ -73,7 +76,8 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 			return false, nil
 		}
 		s, err := control.New(d.Locks).Look(w.T.Context(), spec.Name)
-		active := s.Chain != nil && !s.Rests && len(s.Faults) == 0 && s.Chain.StoppedBy == "" && !s.Chain.Expired(time.Now())
+		hasRunnableWork := s.Chain != nil && !s.Rests && len(s.Faults) == 0
+		active := hasRunnableWork && s.Chain.StoppedBy == "" && !s.Chain.Expired(time.Now())
 		if err != nil || (d.Observed && !active) {
 			return false, err
 		}
@@ -100,10 +104,12 @@ func (w *World) newDriver(spec job.Spec, delivered time.Time) *driver.Driver[End
 // repeatable.
 func (s *scenario) followChain(target time.Time) (deliveries int) {
 	var frozen []invocation
-	d, idle := s.w.newDriver(s.spec, target), 0
+	d := s.w.newDriver(s.spec, target)
+	idle := 0
 	unfinished := func() bool { return s.w.Completed(s.spec.Name).Before(d.Missed) }
 	proceeds := func() bool { return unfinished() && deliveries < maxChain && idle <= maxDeliveries }
-	d.Serial, d.Ended = true, func(e Ended) (singleton.Result, error) { return e.Result, nil }
+	d.Serial = true
+	d.Ended = func(e Ended) (singleton.Result, error) { return e.Result, nil }
 	d.Invoke = func(tick events.Tick) Ended {
 		if !proceeds() {
 			return Ended{}
@@ -137,13 +143,15 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 	}
 	d.Idle = func() (bool, error) {
 		again := proceeds()
-		if idle++; again {
+		idle++
+		if again {
 			time.Sleep(max(retryAfter, s.spec.Lease))
 		}
 		return again, nil
 	}
 	d.Add(func() Ended { return d.Invoke(At(target)) })
-	if _ = d.Run(s.w.T.Context()); unfinished() { // the driver logs errors
+	_ = d.Run(s.w.T.Context()) // the driver logs errors
+	if unfinished() {
 		s.fail("tick %s is not completed after %d deliveries", d.Missed.Format(time.RFC3339), deliveries)
 	}
 	for _, i := range frozen {

@@ -84,7 +84,8 @@ func (p *Process) Thaw() {
 	defer p.w.mu.Unlock()
 	if p.thawed != nil {
 		close(p.thawed)
-		p.thawed, p.wasFrozen = nil, true
+		p.thawed = nil
+		p.wasFrozen = true
 	}
 }
 
@@ -120,7 +121,9 @@ func (p *Process) halt() {
 func (p *Process) waitThawed() (stale bool, err error) {
 	for {
 		p.w.mu.Lock()
-		dead, thawed, wasFrozen := p.dead, p.thawed, p.wasFrozen
+		dead := p.dead
+		thawed := p.thawed
+		wasFrozen := p.wasFrozen
 		p.w.mu.Unlock()
 		switch {
 		case dead:

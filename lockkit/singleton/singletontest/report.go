@@ -67,7 +67,8 @@ func (r Report) String() string {
 			}
 		}
 		line(d.name, total, ok)
-		points, passed = points+total, passed+ok
+		points += total
+		passed += ok
 	}
 	passedWithoutTick := 0
 	if r.WithoutTick.Err == nil {

@@ -252,7 +252,8 @@ func (w *World) nextFault(r Request) faultKind {
 	if w.plannedFault.injected || w.plannedFault.at != len(w.sent) {
 		return noFault
 	}
-	w.plannedFault.injected, w.plannedFault.request = true, r
+	w.plannedFault.injected = true
+	w.plannedFault.request = r
 	return w.plannedFault.faultKind
 }
 

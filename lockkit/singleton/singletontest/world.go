@@ -70,7 +70,11 @@ func Setup(setup func(w *World)) Option { return func(s *settings) { s.setup = s
 // Table sets the lock table's name and keys. Use it if the job stores its data in the same
 // table. An empty sortKey means no sort key. The default is "locks" with "pk" and "sk".
 func Table(name, partitionKey, sortKey string) Option {
-	return func(s *settings) { s.name, s.partitionKey, s.sortKey = name, partitionKey, sortKey }
+	return func(s *settings) {
+		s.name = name
+		s.partitionKey = partitionKey
+		s.sortKey = sortKey
+	}
 }
 
 // LockOptions adds options for each process's call of lockkit.New. They override the defaults.

@@ -98,13 +98,16 @@ func (c Claim) checkContinuation(p wire.Progress) error {
 // join returns the claim of a run that takes part in the unfinished tick.
 func (c Claim) join(p wire.Progress) (Claim, error) {
 	c.Renewed = p.Chain.First
-	c.Chained, c.Delivery.Force = true, false // Force matters only for a completed tick
+	c.Chained = true
+	c.Delivery.Force = false // Force matters only for a completed tick
+	noSuchPartition := !p.Cursor.Tick.Equal(c.Delivery.Time) || c.Delivery.Partition >= p.Cursor.Open.Count
 	switch {
-	case c.Delivery.Partitioned && (!p.Cursor.Tick.Equal(c.Delivery.Time) || c.Delivery.Partition >= p.Cursor.Open.Count):
+	case c.Delivery.Partitioned && noSuchPartition:
 		return c, c.LeftToOthers()
 	case c.Delivery.Partitioned:
 		token, _ := attribute.Integer(p.Item[lockkit.AttrFence]) // an operator may have raised it since the tick opened
-		c.Open, c.Floor = p.Cursor, max(p.Cursor.Open.Floor, token)
+		c.Open = p.Cursor
+		c.Floor = max(p.Cursor.Open.Floor, token)
 	case p.Cursor.IsOpen() && c.Spec.Partitions > 0:
 		c.Open = p.Cursor
 	}

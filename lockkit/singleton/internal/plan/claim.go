@@ -61,12 +61,16 @@ const observerTime = 2 * time.Minute
 // continued an earlier tick, and has never invoked the given lock for it. The environment cannot
 // show whether an observer exists, so this is the only evidence.
 func (c Claim) Unobserved(p wire.Progress, item lockkit.Item, clock Clock) bool {
-	if earlier := p.Unfinished(); c.Continuation() || c.Delivery.Manual() || earlier.IsZero() || !earlier.Before(c.Delivery.Time) {
+	earlier := p.Unfinished()
+	unscheduled := c.Continuation() || c.Delivery.Manual()
+	if unscheduled || earlier.IsZero() || !earlier.Before(c.Delivery.Time) {
 		return false
 	}
 	retry := p.Retry(item)
-	return retry.Total == 0 && retry.Wait.IsZero() && item[lockkit.AttrOwner] == nil && p.Chain.StoppedBy == "" &&
-		!p.Chain.First.IsZero() && clock.Local.Sub(p.Chain.First) > observerTime
+	neverInvoked := retry.Total == 0
+	couldStart := retry.Wait.IsZero() && item[lockkit.AttrOwner] == nil && p.Chain.StoppedBy == ""
+	observerIsLate := !p.Chain.First.IsZero() && clock.Local.Sub(p.Chain.First) > observerTime
+	return neverInvoked && couldStart && observerIsLate
 }
 
 // Closes reports whether the run would complete a partitioned tick. The caller must then verify
@@ -79,13 +83,15 @@ func (c Claim) Require(add *wire.Addition, w lockkit.Write, clock Clock) {
 	if c.Once() {
 		newest, _ := c.newestTick(w.Seen, clock) // Check reports an invalid queued tick
 		add.Require("attribute_not_exists(#tick) OR #tick < :tick")
-		add.Names["#tick"], add.Values[":tick"] = lockkit.AttrTick, attribute.Number(newest.UnixMilli())
+		add.Names["#tick"] = lockkit.AttrTick
+		add.Values[":tick"] = attribute.Number(newest.UnixMilli())
 	}
 	// Detect changes made since Admit: a stop, or a partitioned tick whose partitions this run has
 	// not verified.
 	if c.Chained && !c.Delivery.Partitioned {
 		add.Require("attribute_not_exists(#chain.#stopped)")
-		add.Names["#chain"], add.Names["#stopped"] = lockkit.AttrChain, wire.KeyStopped
+		add.Names["#chain"] = lockkit.AttrChain
+		add.Names["#stopped"] = wire.KeyStopped
 		if c.Spec.Partitions > 0 {
 			c.requireClosable(add)
 		}
@@ -96,7 +102,9 @@ func (c Claim) Require(add *wire.Addition, w lockkit.Write, clock Clock) {
 
 func (c Claim) requireClosable(add *wire.Addition) {
 	add.Require("attribute_not_exists(#cursor.#parts) OR #cursor.#open = :open")
-	add.Names["#cursor"], add.Names["#parts"], add.Names["#open"] = lockkit.AttrCursor, wire.KeyPartitions, wire.KeyTick
+	add.Names["#cursor"] = lockkit.AttrCursor
+	add.Names["#parts"] = wire.KeyPartitions
+	add.Names["#open"] = wire.KeyTick
 	add.Values[":open"] = attribute.Number(c.Open.Tick.UnixMilli())
 }
 
@@ -131,8 +139,10 @@ func (c Claim) Check(item lockkit.Item, clock Clock) error {
 // newestTick returns the tick to run. With the Queue policy or FinishWithin, a newer queued tick
 // replaces the delivered tick if it is due and has not expired.
 func (c Claim) newestTick(item lockkit.Item, clock Clock) (time.Time, error) {
-	delivered, maxAge := c.Delivery.Time, c.Spec.MaxAge
-	if c.Spec.Policy != job.Queue && c.Spec.FinishWithin == 0 || !c.Once() {
+	delivered := c.Delivery.Time
+	maxAge := c.Spec.MaxAge
+	neverQueues := c.Spec.Policy != job.Queue && c.Spec.FinishWithin == 0
+	if neverQueues || !c.Once() {
 		return delivered, nil
 	}
 	if c.Spec.FinishWithin > 0 {

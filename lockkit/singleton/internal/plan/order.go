@@ -45,7 +45,8 @@ func (c Claim) requireOrder(add *wire.Addition, seen lockkit.Item, clock Clock) 
 	}
 	add.Require("#waiting = :seenWaiting")
 	add.Values[":seenWaiting"] = seen[lockkit.AttrWaiting]
-	others, own := &types.AttributeValueMemberL{}, c.Listed
+	others := &types.AttributeValueMemberL{}
+	own := c.Listed
 	for _, entry := range wire.Waiters(seen, clock.Local) {
 		if entry == own {
 			own = Waiter{} // another run can have an equal entry

@@ -149,7 +149,10 @@ func (p Plan) fromStart(done, newest time.Time, clock Clock) (Plan, error) {
 
 // ordinary plans the interval from the last completed tick to the given tick, limited by CatchUp.
 func (p Plan) ordinary(done, tick time.Time) (Plan, error) {
-	p.Kind, p.Since, p.Tick, p.First = Ordinary, done, tick, done.IsZero()
+	p.Kind = Ordinary
+	p.Since = done
+	p.Tick = tick
+	p.First = done.IsZero()
 	if p.First {
 		stored, err := wire.Start(p.Found)
 		if err != nil {
@@ -161,7 +164,8 @@ func (p Plan) ordinary(done, tick time.Time) (Plan, error) {
 		}
 	}
 	if limit := lookBack(tick, p.Spec.CatchUp); p.Since.Before(limit) {
-		p.Since, p.GapFrom = limit, p.Since
+		p.GapFrom = p.Since
+		p.Since = limit
 	}
 	return p, nil
 }
@@ -173,10 +177,12 @@ func (p Plan) resume(c wire.Cursor) Plan {
 	p.Split = c.Split
 	p.Undone = cmp.Or(p.Undone, c.Left)
 	if c.Final {
-		p.Handler, p.resumesFinal = Final, true
+		p.Handler = Final
+		p.resumesFinal = true
 	}
 	if c.HasSince {
-		p.Since, p.GapFrom = c.Since, c.GapFrom
+		p.Since = c.Since
+		p.GapFrom = c.GapFrom
 	}
 	return p
 }
@@ -210,16 +216,24 @@ func (p Plan) choosePartitions(stored wire.Cursor) (Plan, error) {
 			p.Handler = MainThenFinal
 		}
 	case p.Kind == Resumed && stored.IsOpen():
-		p.Kind, p.Handler, p.Parts = Closing, Final, stored.Open
+		p.Kind = Closing
+		p.Handler = Final
+		p.Parts = stored.Open
 		if p.Parts.Skip { // an operator is skipping the tick, and has recorded the gap
-			p.GapFrom, p.First, p.Remains = time.Time{}, false, Remains{}
+			p.GapFrom = time.Time{}
+			p.First = false
+			p.Remains = Remains{}
 		}
 	case p.Kind == Ordinary:
-		p.Kind, p.Handler, p.Parts = Opening, NoHandler, wire.Open{Count: p.Spec.Partitions}
+		p.Kind = Opening
+		p.Handler = NoHandler
+		p.Parts = wire.Open{Count: p.Spec.Partitions}
 	case p.HasFinal:
 		// A cursor from before the job had partitions cannot be split. Finish this tick as a
 		// single partition, so that the final handler still runs.
-		p.Kind, p.Handler, p.Parts = Opening, NoHandler, wire.Open{Count: 1, Inherited: p.Cursor}
+		p.Kind = Opening
+		p.Handler = NoHandler
+		p.Parts = wire.Open{Count: 1, Inherited: p.Cursor}
 	}
 	if p.Parts.Skip {
 		p.Handler = NoHandler
@@ -257,7 +271,10 @@ func (p Plan) Backlog() bool { return !p.Next.IsZero() }
 
 // Continues reports whether another invocation follows if the run stops partway. The observer
 // continues a tick of a job with FinishWithin, and the sender of a rerun's ID continues the rerun.
-func (p Plan) Continues() bool { return p.Chained || p.Kind == Rerun && p.Delivery.Rerun != "" }
+func (p Plan) Continues() bool {
+	rerunWithID := p.Kind == Rerun && p.Delivery.Rerun != ""
+	return p.Chained || rerunWithID
+}
 
 // Then returns the claim for a tick that follows p under the same lease.
 func (p Plan) Then(tick, began time.Time) Claim {
@@ -265,7 +282,9 @@ func (p Plan) Then(tick, began time.Time) Claim {
 	if !p.Backlog() { // a queued tick belongs to another delivery
 		c.Delivery = events.Tick{Source: c.Delivery.Source}
 	}
-	c.Delivery.Time, c.Began, c.Remains = tick, began, Remains{}
+	c.Delivery.Time = tick
+	c.Began = began
+	c.Remains = Remains{}
 	return c
 }
 

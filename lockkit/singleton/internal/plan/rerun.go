@@ -17,7 +17,8 @@ func (p Plan) rerun() (Plan, error) {
 	if err != nil {
 		return p, fmt.Errorf("singleton: %w", err)
 	}
-	at, since := stored.Cursor, p.Delivery.Since.Truncate(time.Millisecond)
+	at := stored.Cursor
+	since := p.Delivery.Since.Truncate(time.Millisecond)
 	p.Kind = Rerun
 	p.Tick = p.Delivery.Time
 	p.RerunID = p.Delivery.Rerun
@@ -30,7 +31,8 @@ func (p Plan) rerun() (Plan, error) {
 	if p.RerunID == "" {
 		same = since.IsZero() || !at.HasSince || at.Since.Equal(since)
 	}
-	passed := at.Tick.After(p.Tick) || (at.Tick.Equal(p.Tick) && stored.Done)
+	finishedThisTick := at.Tick.Equal(p.Tick) && stored.Done
+	passed := at.Tick.After(p.Tick) || finishedThisTick
 	switch {
 	case same && p.RerunID != "" && passed:
 		return p, AlreadyDone(p.Tick, p.Tick, nil)

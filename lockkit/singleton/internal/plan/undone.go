@@ -32,7 +32,8 @@ func PartitionRemains(tick time.Time, items []lockkit.Item) (r Remains) {
 			r.Undone = u
 		}
 		if i := wire.ReadIgnored(item); i.Tick.Equal(tick) {
-			r.Ignored, r.Ignored.Err = i, fmt.Sprintf("partition %d: %s", partition, i.Err)
+			r.Ignored = i
+			r.Ignored.Err = fmt.Sprintf("partition %d: %s", partition, i.Err)
 		}
 	}
 	return r
@@ -112,7 +113,9 @@ func (p Plan) Uncalled(now time.Time) wire.Undone {
 		return p.leftAtCursor(now)
 	}
 	// A rerun that starts from the first page has no position, but the tick is known to have a loop.
-	if u := wire.ReadUndone(p.Found).Of(p.Tick); u.Exists() && p.covers() && p.Cursor == "" && u.Final == (p.Handler == Final) {
+	u := wire.ReadUndone(p.Found).Of(p.Tick)
+	sameHandler := u.Final == (p.Handler == Final)
+	if u.Exists() && p.covers() && p.Cursor == "" && sameHandler {
 		u.At = now
 		u.Skipped = false
 		if u.Final {
@@ -196,7 +199,8 @@ func (p Plan) finishesGap() bool {
 // StoreIgnored must not be combined with [Plan.Complete] or [Plan.Checkpoint], which call it.
 func (p Plan) StoreIgnored(add *wire.Addition, mainDone bool) {
 	old := wire.ReadIgnored(p.Found)
-	repeated := mainDone && p.covers() && !p.resumesFinal && old.Tick.After(p.Since) && !old.Tick.After(p.Tick)
+	inInterval := old.Tick.After(p.Since) && !old.Tick.After(p.Tick)
+	repeated := mainDone && p.covers() && !p.resumesFinal && inInterval
 	switch {
 	case p.Ignored.Exists():
 		add.Put(wire.AttrIgnored, p.Ignored.Value())

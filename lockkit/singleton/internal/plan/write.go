@@ -219,7 +219,8 @@ func (c Claim) proposeStart(add *wire.Addition, clock Clock) {
 		return
 	}
 	add.Set = append(add.Set, "#start = if_not_exists(#start, :start)")
-	add.Names["#start"], add.Values[":start"] = lockkit.AttrStart, attribute.Number(start.UnixMilli())
+	add.Names["#start"] = lockkit.AttrStart
+	add.Values[":start"] = attribute.Number(start.UnixMilli())
 }
 
 // WithdrawStart makes the release of a run that did not start remove the value that the acquire

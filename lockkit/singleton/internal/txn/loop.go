@@ -46,7 +46,8 @@ func (t *Sequence) BeginLoop() error {
 	case t.last.commit && t.last.state == txApplied:
 		l.refused = errLoopAfterCommit
 	case l.refused == nil:
-		l.started, l.running = true, true
+		l.started = true
+		l.running = true
 	}
 	return l.refused
 }
@@ -56,7 +57,8 @@ func (t *Sequence) EndLoop(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := &t.loop
-	l.running, l.finished = false, err == nil
+	l.running = false
+	l.finished = err == nil
 	if err == nil || errors.Is(err, ErrYielded) {
 		l.retried = l.failed != nil
 	} else {
@@ -85,12 +87,14 @@ func (t *Sequence) RecordRefusal(ctx context.Context, lease *lockkit.Lease) {
 
 // checkLoop returns an error if the state of the loop does not allow a transaction. Callers hold mu.
 func (t *Sequence) checkLoop(tx *transaction) error {
-	switch l := t.loop; {
+	l := t.loop
+	finishedInEarlierRun := itemloop.IsMark(t.plan.Cursor) && !l.running
+	switch {
 	case t.last.mark && t.last.state == txRejected: // a new loop would repeat every page of this run
 		return errAfterLastPage
 	case tx.commit:
 		return l.refused
-	case !tx.mark && (l.finished || (itemloop.IsMark(t.plan.Cursor) && !l.running)):
+	case !tx.mark && (l.finished || finishedInEarlierRun):
 		return errAfterLoop
 	default:
 		return nil

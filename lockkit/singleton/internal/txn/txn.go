@@ -8,37 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
-	"unicode/utf8"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
-
-// txState is the known state of a Commit or Checkpoint.
-//
-//	txPreparing -> txInFlight -> txApplied
-//	                          -> txRejected -> txApplied (a delayed copy of a Commit)
-//	                          -> txUnknown  -> txApplied or txLost
-type txState int
-
-const (
-	txNone      txState = iota // nothing was sent
-	txPreparing                // has a sequence number, but has not been sent yet
-	txInFlight
-	txUnknown // returned without a response, and may still be applied
-	txApplied
-	txRejected
-	txLost // got no response, and can no longer be applied
-)
-
-// unresolved reports whether the transaction has no definite result yet.
-func (s txState) unresolved() bool { return s == txPreparing || s == txInFlight || s == txUnknown }
 
 // runPhase determines whether a run accepts more transactions.
 type runPhase int
@@ -48,41 +25,6 @@ const (
 	phaseYielded
 	phaseClosed // the lease is moving to the next tick
 )
-
-// transaction is one call of Commit or Checkpoint.
-type transaction struct {
-	commit bool
-	mark   bool   // the cursor follows a loop's last page
-	cursor string // empty for a Commit
-	note   plan.Note
-	// step is a sequence number that the transaction writes to the lock item. It shows which
-	// transaction was applied even if the response is lost. Failed calls leave gaps.
-	step  int64
-	state txState
-	err   error // the call's error
-}
-
-func (tx *transaction) name() string {
-	if tx.commit {
-		return "commit"
-	}
-	return "checkpoint"
-}
-
-// checkCursor rejects a cursor that cannot be stored.
-func (tx *transaction) checkCursor(maxCursor int) error {
-	switch {
-	case tx.commit, tx.mark:
-		return nil
-	case tx.cursor == "":
-		return errors.New("cursor must not be empty: pass the position to resume from")
-	case !utf8.ValidString(tx.cursor):
-		return errors.New("cursor is not valid UTF-8: encode it, for example with base64")
-	case len(tx.cursor) > maxCursor:
-		return fmt.Errorf("cursor has %d bytes: must be at most %d; store only a position, or raise MaxCursor in the job's spec", len(tx.cursor), maxCursor)
-	}
-	return nil
-}
 
 // Errors for calls that are not allowed in the run's state.
 var (
@@ -147,7 +89,8 @@ func (t *Sequence) Stop(cause error) {
 	if t.stopped != nil || t.last.commit {
 		return
 	}
-	if t.stopped = cause; t.cancel != nil {
+	t.stopped = cause
+	if t.cancel != nil {
 		t.cancel(cause)
 	}
 }
@@ -227,14 +170,16 @@ func (t *Sequence) begin(tx *transaction) error {
 	if err := t.checkLoop(tx); err != nil {
 		return err
 	}
-	tx.note.Loop = t.loop.started || (t.plan.InLoop && tx.cursor == t.plan.Cursor)
+	keepsLoopCursor := t.plan.InLoop && tx.cursor == t.plan.Cursor
+	tx.note.Loop = t.loop.started || keepsLoopCursor
 	step := t.last.step
 	if step == 0 {
 		next, err := wire.NextStep(t.plan.Found)
 		if err != nil {
 			return err
 		}
-		step, t.known = next-1, next-1
+		step = next - 1
+		t.known = step
 	}
 	if t.last.state == txApplied {
 		t.cursor = t.last.cursor
@@ -246,21 +191,27 @@ func (t *Sequence) begin(tx *transaction) error {
 		tx.note.Last = cmp.Or(t.position, t.plan.LastCheckpoint())
 	}
 	step++ // never reuse a failed call's step, because a delayed copy of that call may still be applied
-	t.last, t.active = transaction{commit: tx.commit, mark: tx.mark, cursor: tx.cursor, note: tx.note, step: step, state: txPreparing}, true
+	t.last = transaction{commit: tx.commit, mark: tx.mark, cursor: tx.cursor, note: tx.note, step: step, state: txPreparing}
+	t.active = true
 	return nil
 }
 
 // closed reports whether the run has used its Commit or is over. Callers hold mu.
-func (t *Sequence) closed() bool { return t.phase == phaseClosed || t.last.commit && !t.active }
+func (t *Sequence) closed() bool {
+	commitReturned := t.last.commit && !t.active
+	return t.phase == phaseClosed || commitReturned
+}
 
 // end records the result of the Commit or Checkpoint in progress.
 func (t *Sequence) end(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.active, t.last.err = false, err
+	t.active = false
+	t.last.err = err
 	switch {
 	case err == nil:
-		t.last.state, t.known = txApplied, t.last.step
+		t.last.state = txApplied
+		t.known = t.last.step
 	case t.last.state == txApplied: // Resolve has already found it applied on the lock item
 	case t.last.state == txPreparing: // never sent, so the handler may correct it and retry
 		t.last = transaction{step: t.last.step, state: txNone}
@@ -268,107 +219,6 @@ func (t *Sequence) end(err error) {
 		t.last.state = txUnknown
 	default:
 		t.last.state = txRejected
-	}
-}
-
-// Add adds the updates and conditions that a transaction applies to the lock item.
-func (t *Sequence) Add(add *wire.Addition, token int64) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	tx := &t.last
-	// Heartbeats normally detect stop requests, but each successful transaction postpones the
-	// heartbeat. A transaction returns the item only if its condition fails. Without this
-	// condition, a run that checkpoints frequently would never see a stop request.
-	if !tx.commit && (t.active || t.stopped == nil) {
-		add.RequireNotStopped(token)
-	}
-	if !t.active { // the handler called Lease.Transact directly
-		return
-	}
-	if tx.state == txPreparing {
-		tx.state = txInFlight
-	}
-	// A request that the client gave up on can still reach DynamoDB later. Require that no
-	// transaction was applied since the last confirmed one, so that the delayed request and this
-	// request cannot both apply.
-	add.Require("attribute_not_exists(#step) OR #step <= :known")
-	add.Values[":known"] = attribute.Number(t.known)
-	add.Put(lockkit.AttrStep, attribute.Number(tx.step))
-	if tx.commit {
-		t.plan.Dated(time.Now()).Commit(add)
-	} else {
-		t.plan.Checkpoint(add, tx.cursor, tx.note, time.Now())
-	}
-}
-
-// ExplainRejection returns the reason why the active call failed its condition. It returns nil
-// if the only change to the item was a renewal of this lease.
-func (t *Sequence) ExplainRejection(item lockkit.Item) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	tx := &t.last
-	if !t.active {
-		return nil
-	}
-	step, err := wire.ReadStep(item)
-	switch {
-	case err != nil:
-		return err
-	case step == tx.step:
-		return errApplied
-	case step > tx.step:
-		return fmt.Errorf("another client changed the transaction counter: lock attribute %q is %d, but this run has only reached %d", lockkit.AttrStep, step, tx.step)
-	case step > t.known:
-		return ErrAppliedLate
-	case t.stopped != nil:
-		return t.stopped
-	case tx.commit:
-		return t.plan.CheckCommit(item)
-	default:
-		return nil
-	}
-}
-
-// WasApplied reports whether the lock item shows that the Commit or Checkpoint in progress was
-// applied.
-func (t *Sequence) WasApplied(item lockkit.Item) bool {
-	step, err := wire.ReadStep(item)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return err == nil && t.active && step == t.last.step
-}
-
-// ObserveStep saves the lock item's transaction counter in t.shown. It ignores the item if
-// another holder has acquired the lock, because that holder may have advanced the counter.
-func (t *Sequence) ObserveStep(owner string, token int64, item lockkit.Item) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	holder, held := attribute.Text(item[lockkit.AttrOwner])
-	if held && holder != owner {
-		return
-	}
-	if last, _ := attribute.Integer(item[lockkit.AttrFence]); !held && last != token {
-		return
-	}
-	if step, err := wire.ReadStep(item); err == nil {
-		t.shown = step
-	}
-}
-
-// Resolve uses the lock item's transaction counter to decide whether the last transaction was
-// applied. It handles transactions without a response, and a rejected Commit whose earlier
-// attempt arrived late. The final argument is true if no request sent so far can still be
-// applied.
-func (t *Sequence) Resolve(final bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch tx := &t.last; {
-	case tx.state.unresolved() && t.shown >= tx.step:
-		tx.state = txApplied
-	case tx.state == txRejected && tx.commit && t.shown == tx.step:
-		tx.state = txApplied
-	case tx.state == txUnknown && final:
-		tx.state = txLost
 	}
 }
 
@@ -393,78 +243,4 @@ func (t *Sequence) Yield() error {
 	}
 	t.phase = phaseYielded
 	return nil
-}
-
-// IsCommitted reports whether a Commit completed the tick.
-func (t *Sequence) IsCommitted() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.last.commit && t.last.state == txApplied
-}
-
-// Used reports whether the handler has sent a Commit or Checkpoint.
-func (t *Sequence) Used() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.last.state != txNone || t.cursor != ""
-}
-
-// Moved reports whether the run's checkpoints have left a cursor other than the one that it
-// started with.
-func (t *Sequence) Moved() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	cursor := t.cursor
-	if t.last.state == txApplied {
-		cursor = t.last.cursor
-	}
-	return cursor != "" && cursor != t.plan.Cursor
-}
-
-// Waits reports whether the run's last checkpoint stored a request to wait.
-func (t *Sequence) Waits() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.last.state == txApplied && !t.last.note.WaitUntil.IsZero()
-}
-
-// Unknown returns an error if it is not yet known whether the last Commit or Checkpoint was
-// applied.
-func (t *Sequence) Unknown() error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch t.last.state {
-	case txPreparing, txInFlight:
-		return fmt.Errorf("the handler returned with a %s in flight: %w", t.last.name(), lockkit.ErrUnknownOutcome)
-	case txUnknown:
-		return t.last.err
-	default:
-		return nil
-	}
-}
-
-// Incomplete checks a run whose handler returned nil without a successful Commit. It returns an
-// error if the tick must stay incomplete. The failed result is false if the handler only has more
-// work to do, for example after a Yield.
-func (t *Sequence) Incomplete() (failed bool, _ error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch {
-	case t.loop.refused != nil:
-		return true, t.loop.refused
-	case t.phase == phaseYielded:
-		return false, ErrYielded
-	case t.last.state == txLost && !t.last.commit:
-		return false, fmt.Errorf("a checkpoint was not applied: %w", t.last.err)
-	case t.commitErr != nil:
-		err := t.commitErr
-		if t.last.commit && t.last.err != nil { // report why the first Commit failed, even if the handler retried it
-			err = t.last.err
-		}
-		return true, fmt.Errorf("the handler returned nil, but its Commit had failed: %w", err)
-	case t.checkpointErr != nil:
-		return true, fmt.Errorf("the handler returned nil, but its last Checkpoint had failed: %w", t.checkpointErr)
-	default:
-		return false, nil
-	}
 }

@@ -20,7 +20,8 @@ func NewAddition() *Addition {
 // Put adds a SET clause. It defines the alias #attr and the placeholder :attr.
 func (a *Addition) Put(attr string, value types.AttributeValue) {
 	a.Set = append(a.Set, "#"+attr+" = :"+attr)
-	a.Names["#"+attr], a.Values[":"+attr] = attr, value
+	a.Names["#"+attr] = attr
+	a.Values[":"+attr] = value
 }
 
 // Delete adds a REMOVE clause. It defines the alias #attr.
@@ -43,13 +44,15 @@ func (a *Addition) Require(condition string) {
 // because it only makes the job resume early or late.
 func (a *Addition) RequireNotPaused(now time.Time) {
 	a.Require("attribute_not_exists(#paused) OR #paused.#until <= :now")
-	a.Names["#paused"], a.Names["#until"] = lockkit.AttrPaused, KeyUntil
+	a.Names["#paused"] = lockkit.AttrPaused
+	a.Names["#until"] = KeyUntil
 	a.Values[":now"] = attribute.Number(now.UnixMilli())
 }
 
 // RequireNotStopped makes the write fail if the holder of the token was asked to stop.
 func (a *Addition) RequireNotStopped(token int64) {
 	a.Require("attribute_not_exists(#stop.#token) OR #stop.#token <> :token")
-	a.Names["#stop"], a.Names["#token"] = lockkit.AttrStop, KeyToken
+	a.Names["#stop"] = lockkit.AttrStop
+	a.Names["#token"] = KeyToken
 	a.Values[":token"] = attribute.Number(token)
 }

@@ -43,7 +43,8 @@ func (c Chain) Value() types.AttributeValue {
 		m[AttrRuleTick] = timeValue(c.Fired)
 	}
 	if c.StoppedBy != "" {
-		m[KeyStopped], m[KeyAt] = attribute.String(c.StoppedBy), timeValue(c.StoppedAt)
+		m[KeyStopped] = attribute.String(c.StoppedBy)
+		m[KeyAt] = timeValue(c.StoppedAt)
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -58,7 +59,8 @@ func ReadChain(item lockkit.Item) Chain {
 		Fired: readTime(m[AttrRuleTick]),
 	}
 	if by, ok := m[KeyStopped]; ok {
-		c.StoppedBy, c.StoppedAt = cmp.Or(text(by), "unknown"), readTime(m[KeyAt])
+		c.StoppedBy = cmp.Or(text(by), "unknown")
+		c.StoppedAt = readTime(m[KeyAt])
 	}
 	return c
 }
@@ -91,7 +93,8 @@ func ReadProgress(item lockkit.Item, now time.Time) (Progress, error) {
 		p.Chain = Chain{Within: p.Chain.Within, StoppedBy: p.Chain.StoppedBy, StoppedAt: p.Chain.StoppedAt, Fired: p.Chain.Fired, After: p.Done}
 	}
 	if stopped := p.Chain.StoppedAt; !p.Paused && !stopped.IsZero() && p.Pause.Until.After(stopped) { // the end of a pause clears a stop
-		p.Chain.StoppedBy, p.Chain.StoppedAt = "", time.Time{}
+		p.Chain.StoppedBy = ""
+		p.Chain.StoppedAt = time.Time{}
 	}
 	return p, errors.Join(errs[:]...)
 }
@@ -133,7 +136,9 @@ func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
 	now = now.UTC().Truncate(time.Millisecond)
 	c := &p.Chain
 	if tick.After(p.Pending) && tick.After(p.Done) {
-		p.Pending, c.StoppedBy, c.StoppedAt = tick, "", time.Time{}
+		p.Pending = tick
+		c.StoppedBy = ""
+		c.StoppedAt = time.Time{}
 	}
 	if p.Unfinished().IsZero() {
 		return
@@ -144,7 +149,8 @@ func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
 		c.Granted = p.Pending
 		p.startPeriod(now)
 	}
-	c.Within, c.First = within.Truncate(time.Millisecond), cmp.Or(c.First, now)
+	c.Within = within.Truncate(time.Millisecond)
+	c.First = cmp.Or(c.First, now)
 }
 
 // Extend makes the FinishWithin period restart when a handler's wait ends. It does not change
@@ -167,10 +173,15 @@ func (p *Progress) startPeriod(at time.Time) {
 func (p *Progress) Renew(now time.Time) {
 	now = now.UTC().Truncate(time.Millisecond)
 	c := &p.Chain
-	c.First, c.Began, c.Granted, c.StoppedBy, c.StoppedAt = now, now, p.Pending, "", time.Time{}
+	c.First = now
+	c.Began = now
+	c.Granted = p.Pending
+	c.StoppedBy = ""
+	c.StoppedAt = time.Time{}
 }
 
 // Stop suspends the unfinished tick until the next request for work.
 func (p *Progress) Stop(by string, now time.Time) {
-	p.Chain.StoppedBy, p.Chain.StoppedAt = by, now.UTC().Truncate(time.Millisecond)
+	p.Chain.StoppedBy = by
+	p.Chain.StoppedAt = now.UTC().Truncate(time.Millisecond)
 }

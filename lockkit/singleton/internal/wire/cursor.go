@@ -151,12 +151,14 @@ func (c Cursor) Value() types.AttributeValue {
 		m[keyCursorSaved] = timeValue(c.Saved)
 	}
 	if !c.Wait.Until.IsZero() {
-		m[keyWaitUntil], m[keyWaitAsked] = timeValue(c.Wait.Until), timeValue(c.Wait.Asked)
+		m[keyWaitUntil] = timeValue(c.Wait.Until)
+		m[keyWaitAsked] = timeValue(c.Wait.Asked)
 	}
 	if c.IsOpen() {
 		c.encodeOpen(m)
 	} else if c.Final { // older versions must not pass this cursor to the main handler
-		m[keyCursorData], m[keyFinalData] = attribute.String(""), attribute.String(c.Data)
+		m[keyCursorData] = attribute.String("")
+		m[keyFinalData] = attribute.String(c.Data)
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -180,7 +182,8 @@ func decodeCursor(v types.AttributeValue) (Cursor, error) {
 		return Cursor{}, invalidCursor("its value", v, "a map")
 	}
 	c := Cursor{Tick: readTime(m.Value[keyCursorTick]), Saved: readTime(m.Value[keyCursorSaved])}
-	c.Loop, c.Left = m.Value[keyCursorLoop] != nil, decodeUndone(m.Value[keyCursorLeft])
+	c.Loop = m.Value[keyCursorLoop] != nil
+	c.Left = decodeUndone(m.Value[keyCursorLeft])
 	c.Edited = m.Value[keyCursorEdit] != nil
 	c.Last, _ = attribute.Text(m.Value[keyCursorLast])
 	c.Lap = decodeLap(m.Value)
@@ -193,25 +196,41 @@ func decodeCursor(v types.AttributeValue) (Cursor, error) {
 		if err := c.decodeOpen(m.Value); err != nil {
 			return Cursor{}, err
 		}
-	} else if c.Data, ok = attribute.Text(m.Value[keyCursorData]); !ok {
-		return Cursor{}, invalidCursor(keyCursorData, m.Value[keyCursorData], "a string")
-	} else if v := m.Value[keyFinalData]; v != nil {
-		if c.Data, c.Final = attribute.Text(v); !c.Final {
-			return Cursor{}, invalidCursor(keyFinalData, v, "a string")
-		}
+	} else if err := c.decodeData(m.Value); err != nil {
+		return Cursor{}, err
 	}
 	if v, ok := m.Value[keyCursorSince]; ok {
-		c.HasSince, c.Since = true, readTime(v)
+		c.HasSince = true
+		c.Since = readTime(v)
 		if ms, err := attribute.Integer(v); err != nil || ms != c.Since.UnixMilli() || c.Since.After(c.Tick) {
 			return Cursor{}, invalidCursor(keyCursorSince, v, "a Unix time in milliseconds that is not after the cursor's tick")
 		}
 	}
 	if v, ok := m.Value[keyCursorGap]; ok {
-		if c.GapFrom = readTime(v); c.GapFrom.IsZero() || c.GapFrom.After(c.Since) {
+		c.GapFrom = readTime(v)
+		if c.GapFrom.IsZero() || c.GapFrom.After(c.Since) {
 			return Cursor{}, invalidCursor(keyCursorGap, v, "a Unix time in milliseconds that is not after the start of the cursor's interval")
 		}
 	}
 	return c, nil
+}
+
+// decodeData reads the position of a cursor without partitions. A final handler's position takes
+// precedence over the main handler's.
+func (c *Cursor) decodeData(m lockkit.Item) error {
+	var ok bool
+	c.Data, ok = attribute.Text(m[keyCursorData])
+	if !ok {
+		return invalidCursor(keyCursorData, m[keyCursorData], "a string")
+	}
+	if v := m[keyFinalData]; v != nil {
+		c.Data, ok = attribute.Text(v)
+		if !ok {
+			return invalidCursor(keyFinalData, v, "a string")
+		}
+		c.Final = true
+	}
+	return nil
 }
 
 func invalidCursor(field string, got types.AttributeValue, want string) error {

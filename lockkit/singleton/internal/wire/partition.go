@@ -52,7 +52,8 @@ func (c Cursor) encodeOpen(m lockkit.Item) {
 			done[strconv.Itoa(p)] = &types.AttributeValueMemberBOOL{Value: true}
 		}
 	}
-	m[KeyPartitions], m[keyFloor] = attribute.Number(int64(c.Open.Count)), attribute.Number(c.Open.Floor)
+	m[KeyPartitions] = attribute.Number(int64(c.Open.Count))
+	m[keyFloor] = attribute.Number(c.Open.Floor)
 	m[keyDone] = &types.AttributeValueMemberM{Value: done}
 	if c.Open.Skip {
 		m[keySkip] = &types.AttributeValueMemberBOOL{Value: true}
@@ -67,10 +68,12 @@ func (c Cursor) encodeOpen(m lockkit.Item) {
 
 func (c *Cursor) decodeOpen(m lockkit.Item) (err error) {
 	o := &c.Open
-	if o.Count = count(m[KeyPartitions]); o.Count < 1 || o.Count > job.MaxPartitions {
+	o.Count = count(m[KeyPartitions])
+	if o.Count < 1 || o.Count > job.MaxPartitions {
 		return invalidCursor(KeyPartitions, m[KeyPartitions], fmt.Sprint("1 to ", job.MaxPartitions))
 	}
-	if o.Floor, err = attribute.Integer(m[keyFloor]); err != nil || o.Floor < 0 {
+	o.Floor, err = attribute.Integer(m[keyFloor])
+	if err != nil || o.Floor < 0 {
 		return invalidCursor(keyFloor, m[keyFloor], "a fencing token")
 	}
 	if m[keyCursorSince] == nil {
@@ -78,7 +81,8 @@ func (c *Cursor) decodeOpen(m lockkit.Item) (err error) {
 	}
 	for key, into := range map[string]*string{keyInherited: &o.Inherited, keyFinalData: &c.Data} {
 		var ok bool
-		if *into, ok = attribute.Text(m[key]); !ok && m[key] != nil {
+		*into, ok = attribute.Text(m[key])
+		if !ok && m[key] != nil {
 			return invalidCursor(key, m[key], "a string")
 		}
 	}

@@ -112,7 +112,8 @@ func ReadGap(item lockkit.Item) Gap {
 		from, to = to[:split], to[split:]
 	}
 	g := Gap{From: seconds(from), To: seconds(to)}
-	if !g.To.After(g.From) || from != "" && g.From.IsZero() {
+	invalidFrom := from != "" && g.From.IsZero()
+	if !g.To.After(g.From) || invalidFrom {
 		return Gap{}
 	}
 	return g

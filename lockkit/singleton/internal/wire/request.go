@@ -72,7 +72,9 @@ func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (res Result,
 		return err
 	})
 	if rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
-		res.Rejected, res.Item, err = true, rejected.Item, nil
+		res.Rejected = true
+		res.Item = rejected.Item
+		err = nil
 	}
 	return res, err
 }
@@ -103,7 +105,8 @@ func (s Store) read(ctx context.Context, key lockkit.Item) (item lockkit.Item, e
 // send calls the request function and retries transient errors. The uncertain result reports
 // whether a failed attempt may have been applied.
 func send(ctx context.Context, timeout time.Duration, request func(ctx context.Context) error) (uncertain bool, err error) {
-	attempts, began := 0, time.Now()
+	attempts := 0
+	began := time.Now()
 	jitter := rand.NewPCG(uint64(began.UnixNano()), 0) //nolint:gosec // seeded by the clock, so that simulations are repeatable
 	for backoff := 100 * time.Millisecond; ; {
 		once, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
@@ -122,7 +125,8 @@ func send(ctx context.Context, timeout time.Duration, request func(ctx context.C
 			return uncertain, err
 		}
 		uncertain = true
-		if attempts++; attempts == maxAttempts || !wait.For(ctx, backoff) {
+		attempts++
+		if attempts == maxAttempts || !wait.For(ctx, backoff) {
 			return uncertain, err
 		}
 		backoff *= 2

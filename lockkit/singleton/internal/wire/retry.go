@@ -56,16 +56,19 @@ func (p Progress) Retry(item lockkit.Item) Retry {
 	}
 	r.Total = count(m["total"])
 	if text(m["pos"]) == r.Position {
-		r.Attempts, r.Next = count(m["n"]), readTime(m["next"])
+		r.Attempts = count(m["n"])
+		r.Next = readTime(m["next"])
 	}
 	if readTime(m["end"]).Equal(r.Deadline) {
 		r.PeriodAttempts = count(m["m"])
 	} else if m["end"] != nil { // earlier releases do not store the period
 		r.Next = time.Time{}
 	}
-	if r.Wait = c.Wait.End(p.Chain.First); !r.Wait.IsZero() {
+	r.Wait = c.Wait.End(p.Chain.First)
+	if !r.Wait.IsZero() {
 		if !r.Wait.Equal(readTime(m[keyWaitUntil])) { // the latest attempt ended with this wait, so it did not fail
-			r.Attempts, r.Next = max(r.Attempts-1, 0), time.Time{}
+			r.Attempts = max(r.Attempts-1, 0)
+			r.Next = time.Time{}
 		}
 		if r.Next.Before(r.Wait) {
 			r.Next = r.Wait
@@ -81,7 +84,8 @@ func (p Progress) Retry(item lockkit.Item) Retry {
 // earlier attempt without progress, up to a sixth of FinishWithin or one minute, whichever is
 // longer.
 func (p Progress) Attempt(r Retry, firstDelay time.Duration, now time.Time) Retry {
-	delay, limit := firstDelay, max(p.Chain.Within/6, time.Minute)
+	delay := firstDelay
+	limit := max(p.Chain.Within/6, time.Minute)
 	for n := 0; n < r.Attempts && delay < limit; n++ {
 		delay *= 2
 	}

@@ -13,7 +13,8 @@ const MaxError = 120
 // ShortenError shortens text, which describes err, to at most n bytes and marks each cut. It keeps
 // the innermost error, because a URL or a key often precedes that error and advice often follows it.
 func ShortenError(text string, err error, n int) string {
-	if text = strings.ToValidUTF8(text, "\uFFFD"); len(text) <= n {
+	text = strings.ToValidUTF8(text, "\uFFFD")
+	if len(text) <= n {
 		return text
 	}
 	cause := strings.ToValidUTF8(innermost(err).Error(), "\uFFFD")
@@ -21,7 +22,8 @@ func ShortenError(text string, err error, n int) string {
 	if start < 0 || cause == "" { // the caller has already summarized the cause
 		return cut.Short(text, n)
 	}
-	before, end := text[:start], ""
+	before := text[:start]
+	end := ""
 	if start+len(cause) < len(text) {
 		end = cut.Mark
 	}
@@ -33,7 +35,8 @@ func ShortenError(text string, err error, n int) string {
 		return cut.Short(own, n)
 	}
 	before = cut.Short(before, max(room-len(cause), n/5))
-	if room -= len(before); len(cause) > room { // other languages have no chain of errors, and often end with the cause
+	room -= len(before)
+	if len(cause) > room { // other languages have no chain of errors, and often end with the cause
 		tail := strings.ToValidUTF8(cause[len(cause)-room*2/5:], "")
 		cause = cut.Short(cause, room-len(tail)) + tail
 	}

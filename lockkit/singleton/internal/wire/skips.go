@@ -43,7 +43,8 @@ type Skips struct {
 func (s Skips) Value() types.AttributeValue {
 	m := lockkit.Item{"items": skippedValue(s.Items), "n": attribute.Number(int64(s.Total)), KeyTick: timeValue(s.Tick), KeyAt: timeValue(s.Changed)}
 	if s.RetryID != "" {
-		m["retry"], m[KeyID] = skippedValue(s.Retry), attribute.String(s.RetryID)
+		m["retry"] = skippedValue(s.Retry)
+		m[KeyID] = attribute.String(s.RetryID)
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -116,7 +117,10 @@ func (s Skips) Add(tick time.Time, total int, now time.Time, items ...events.Ski
 			Partitions: item.Partitions,
 		})
 	}
-	s.Items, s.Total, s.Tick, s.Changed = all[max(len(all)-events.MaxSkipped, 0):], s.Total+total, tick, now
+	s.Items = all[max(len(all)-events.MaxSkipped, 0):]
+	s.Total += total
+	s.Tick = tick
+	s.Changed = now
 	return s
 }
 
@@ -160,7 +164,8 @@ func (s Skips) WithPartitions(tick time.Time, partitions int) (_ Skips, changed 
 // unfinished. It reports whether that changes s.
 func (s Skips) WithoutEndedRetry(jobItem lockkit.Item) (_ Skips, changed bool) {
 	rerun, _ := ReadRerun(jobItem) // a retry cannot resume from an invalid attribute
-	if s.RetryID == "" || (rerun.ID == s.RetryID && !rerun.Done) {
+	unfinished := rerun.ID == s.RetryID && !rerun.Done
+	if s.RetryID == "" || unfinished {
 		return s, false
 	}
 	s.Retry = nil
@@ -170,7 +175,8 @@ func (s Skips) WithoutEndedRetry(jobItem lockkit.Item) (_ Skips, changed bool) {
 
 // Unretried returns s with a new reason for the items that still await the retry.
 func (s Skips) Unretried(reason string) Skips {
-	s.Items, s.Retry = slices.Clone(s.Items), slices.Clone(s.Retry)
+	s.Items = slices.Clone(s.Items)
+	s.Retry = slices.Clone(s.Retry)
 	for i, item := range s.Retry {
 		s.Retry[i].Reason = reason
 		if j := slices.IndexFunc(s.Items, isItem(item.Tick, item.Key)); j >= 0 {

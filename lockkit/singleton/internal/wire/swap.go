@@ -89,7 +89,9 @@ func (s Store) Change(ctx context.Context, name string, change func(p *Progress,
 		before, invalid := ReadProgress(item, time.Now())
 		p := before
 		before.Chain.StoppedBy = ReadChain(item).StoppedBy // the acquire checks the stored stop, which ReadProgress may have cleared
-		if err := change(&p, invalid); err != nil || p.Chain == before.Chain && p.Pending.Equal(before.Pending) && p.Upstream == before.Upstream {
+		err = change(&p, invalid)
+		unchanged := p.Chain == before.Chain && p.Pending.Equal(before.Pending) && p.Upstream == before.Upstream
+		if err != nil || unchanged {
 			return p, err
 		}
 		set := lockkit.Item{lockkit.AttrChain: p.Chain.Value()}
