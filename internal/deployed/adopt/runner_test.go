@@ -42,7 +42,11 @@ func TestMalformedInputsFailOnlyTheirEvents(t *testing.T) {
 
 func TestInvalidSettingsQuoteOnlySpec(t *testing.T) {
 	const value = "\"private\n"
-	for _, name := range []string{describe.Spec, trigger.InputsVariable, trigger.NameVariable, trigger.PartitionedVariable, trigger.TableVariable, busVariable} {
+	names := []string{
+		describe.Spec, describe.Final, trigger.InputsVariable, trigger.NameVariable, trigger.PartitionedVariable, trigger.TableVariable, busVariable,
+		"SOLOTICK_LOCK_PARTITION_KEY", "SOLOTICK_LOCK_SORT_KEY", "SOLOTICK_LOCK_TTL_ATTRIBUTE", "AWS_REGION",
+	}
+	for _, name := range names {
 		var log strings.Builder
 		errs, _ := Check(map[string]string{name: value})
 		r := Runner{Logger: slog.New(slog.NewTextHandler(&log, nil)), Invalid: errors.Join(errs...)}
