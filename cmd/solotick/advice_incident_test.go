@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -22,6 +23,7 @@ type incidentPlan struct {
 	Faults    []plannedFault
 	Late      bool // the operator first looks after the next tick
 	Alerts    bool // the operator starts with the commands in the alerts
+	Fleet     bool // the operator prefers run --due to the command for one tick
 }
 
 // A plannedFault lasts for some ticks. The operator may then apply one of the runbook's procedures.
@@ -58,6 +60,7 @@ func drawIncident(seed uint64) incidentPlan {
 	for range 1 + r.IntN(4)/3 {
 		p.Faults = append(p.Faults, plannedFault{Cause: pick(r, causes...), Ticks: 1 + r.IntN(3), Lasts: r.IntN(2) == 0, Then: pick(r, procedures...)})
 	}
+	p.Fleet = r.IntN(2) == 0
 	return p
 }
 
@@ -70,6 +73,8 @@ type incident struct {
 	job    *simulation.Function
 	source *simulation.Function // has the trigger; it differs from job only for after
 	grace  time.Duration        // from a due time until its tick is overdue
+	client *operator.Client
+	lock   string // the name of the job's lock
 
 	periods []faultPeriod
 	unseen  []faultPeriod // due times that no check saw overdue before a completion whose event was lost
@@ -82,6 +87,8 @@ var unlocked = []string{"bypass", "disappear", "rollback"}
 type faultPeriod struct {
 	name     string
 	from, to time.Time
+	// doneBefore and doneAfter are the last completed tick at each end.
+	doneBefore, doneAfter time.Time
 }
 
 // includes also accepts a due time whose run or retry the period may have affected.
@@ -114,6 +121,8 @@ func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 		f.Alias = "live"
 	}
 	s.Deploy(f)
+	client, jobs := s.Client("report")
+	i.client, i.lock = client, jobs[0].Spec.Name
 	graceOf := func(name string) time.Duration {
 		j := s.Job(name)
 		return max(j.Takes, j.Spec.FinishWithin)
@@ -127,22 +136,38 @@ func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 
 // during records the period of an action.
 func (i *incident) during(name string, action func()) {
-	from := time.Now()
+	p := faultPeriod{name: name, from: time.Now(), doneBefore: i.lastCompleted()}
 	i.Note("%s", name)
 	action()
-	i.periods = append(i.periods, faultPeriod{name: name, from: from, to: time.Now()})
+	p.to = time.Now()
+	p.doneAfter = i.lastCompleted()
+	i.periods = append(i.periods, p)
+}
+
+// lastCompleted returns the completed tick on the job's lock item.
+func (i *incident) lastCompleted() time.Time {
+	lock, err := i.client.Look(i.Context(), i.lock)
+	i.Must(err)
+	return lock.Tick
 }
 
 // dueDuring reports whether a time is within a period with one of the names.
 func (i *incident) dueDuring(at time.Time, names ...string) bool {
-	return slices.ContainsFunc(i.periods, func(p faultPeriod) bool {
-		return slices.Contains(names, p.name) && p.includes(at)
-	})
+	return i.anyPeriod(func(p faultPeriod) bool { return p.includes(at) }, names...)
 }
 
-// dueBeforeEndOf reports whether a period with one of the names ended after a time.
-func (i *incident) dueBeforeEndOf(at time.Time, names ...string) bool {
-	return slices.ContainsFunc(i.periods, func(p faultPeriod) bool { return slices.Contains(names, p.name) && !at.After(p.to) })
+// anyPeriod reports whether a period with one of the names satisfies a condition.
+func (i *incident) anyPeriod(condition func(faultPeriod) bool, names ...string) bool {
+	return slices.ContainsFunc(i.periods, func(p faultPeriod) bool { return slices.Contains(names, p.name) && condition(p) })
+}
+
+// runDue runs a command that has --due. It answers no to the second question if the function has run
+// without the lock, as that question asks.
+func (i *incident) runDue(command string) simulation.Output {
+	if i.anyPeriod(func(faultPeriod) bool { return true }, unlocked...) {
+		command += " --yes" // answers only the first question with yes
+	}
+	return i.Want(exitOK, command)
 }
 
 func (i *incident) inject(fault plannedFault) {
@@ -298,11 +323,7 @@ func (i *incident) procedure(name string) {
 	case "skip": // fails if no tick is unfinished
 		i.Shell("progress report --skip --reason 'the source data is lost'")
 	case "due":
-		if i.dueBeforeEndOf(simulation.Night, unlocked...) {
-			i.Want(exitOK, "run --due --yes") // declines the second question
-		} else {
-			i.Want(exitOK, "run --due")
-		}
+		i.runDue("run --due")
 	default:
 		i.Fatalf("unknown procedure %q", name)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/simulation"
@@ -46,6 +47,7 @@ type onCall struct {
 	warned map[time.Time]bool // due times whose repeat the advice announced
 	// listDropped reports that the latest why said that its list lacks older entries.
 	listDropped bool
+	triedFleet  bool // the operator has preferred run --due once
 }
 
 func (o *onCall) play() {
@@ -108,9 +110,13 @@ func (o *onCall) mayStayMissing(d simulation.Due) bool {
 }
 
 // mayBeUnseen is the exemption for a tick that has no stored event, and that no check saw overdue before
-// its schedule or lock was changed, or before a completion whose event was also lost.
+// its schedule or lock was changed, or before a completion whose event was also lost. Nothing then shows
+// that the tick was due and did not run.
 func (o *onCall) mayBeUnseen(d simulation.Due) bool {
-	if !o.plan.catchesUp() && slices.ContainsFunc(o.unseen, func(p faultPeriod) bool { return p.includes(d.At) }) {
+	if o.plan.catchesUp() {
+		return false
+	}
+	if slices.ContainsFunc(o.unseen, func(p faultPeriod) bool { return p.includes(d.At) }) {
 		return true
 	}
 	for n, fault := range o.periods[:max(len(o.periods)-1, 0)] {
@@ -121,39 +127,44 @@ func (o *onCall) mayBeUnseen(d simulation.Due) bool {
 			lastCheck = fault.from
 		}
 		if leavesNoEvent && erased && fault.includes(d.At) && d.At.Add(o.grace).After(lastCheck) {
-			return !o.plan.catchesUp() || o.periods[n+1].name == "repair"
+			return true
 		}
 	}
 	return false
 }
 
-// mayRepeat has the exemptions for repeated effects.
+// mayRepeat has the exemptions for repeated effects. A job that catches up repeats the ticks before the
+// deletion of its lock, and the ticks that it had not completed under the lock at the end of a bypass.
 func (o *onCall) mayRepeat(d simulation.Due) bool {
-	lockLost := o.dueBeforeEndOf(d.At, "repair") || o.dueBeforeEndOf(d.At, unlocked...)
-	return o.warned[d.At] || (o.plan.catchesUp() && lockLost)
+	forgotten := o.anyPeriod(func(p faultPeriod) bool { return !d.At.After(p.to) }, "repair")
+	bypassed := o.anyPeriod(func(p faultPeriod) bool { return d.At.After(p.doneBefore) && !d.At.After(p.to) }, unlocked...)
+	return o.warned[d.At] || (o.plan.catchesUp() && (forgotten || bypassed))
 }
 
 // mayLookHealthy has the exemptions for work that is listed, but does not affect the job's health: gaps, and
 // entries from a pause or a skip.
 func (o *onCall) mayLookHealthy(d simulation.Due) bool {
-	return o.dueDuring(d.At, "pause") || o.dueBeforeEndOf(d.At, "skip")
+	skipped := o.anyPeriod(func(p faultPeriod) bool { return d.At.After(p.doneBefore) && !d.At.After(p.doneAfter) }, "skip")
+	return skipped || o.dueDuring(d.At, "pause")
 }
 
-// mayBeDropped is the exemption for evidence that has expired early, because newer skipped items or ignored
-// errors have displaced it. It applies only to the job's health, and only while why says so.
+// mayBeDropped is the exemption for evidence that has expired, because the limit of newer skipped items or
+// ignored errors was reached. It applies only to the job's health, and only while why says so.
 func (o *onCall) mayBeDropped(d simulation.Due) bool {
-	return o.listDropped && o.dueDuring(d.At, "bad item", "ignore")
+	const keptErrors = 100
+	displaced := func(cause string, limit int) bool {
+		newer := slices.DeleteFunc(slices.Clone(o.Dues(o.job)), func(other simulation.Due) bool {
+			return !other.At.After(d.At) || !o.dueDuring(other.At, cause)
+		})
+		return o.dueDuring(d.At, cause) && len(newer) >= limit
+	}
+	return o.listDropped && (displaced("bad item", events.MaxSkipped) || displaced("ignore", keptErrors))
 }
 
 // mayAwaitNextTick returns the exemption for work that the job's next run covers.
 func (o *onCall) mayAwaitNextTick() func(simulation.Due) bool {
-	if !o.plan.catchesUp() {
-		return func(simulation.Due) bool { return false }
-	}
-	client, jobs := o.Client("report")
-	lock, err := client.Look(o.Context(), jobs[0].Spec.Name)
-	o.Must(err)
-	return func(d simulation.Due) bool { return d.At.After(lock.Tick) }
+	done := o.lastCompleted()
+	return func(d simulation.Due) bool { return o.plan.catchesUp() && d.At.After(done) }
 }
 
 // An adviceStep is a printed command and the text that introduces it.
@@ -171,6 +182,7 @@ func (s adviceStep) isRemedy() bool { return s.has("run", "resume", "release") &
 var (
 	saysCheckLog = regexp.MustCompile(`(?i)check (the|its) log`)
 	saysRepeats  = regexp.MustCompile(`repeats (all|any work|the pages|the whole|its other)`)
+	saysNotRun   = regexp.MustCompile(`JOB NOT RUN.*\n(.+\n)*report\b`)
 	saysAllDone  = regexp.MustCompile(`Nothing to do[.:,]`)
 )
 
@@ -192,13 +204,33 @@ func (o *onCall) respond() {
 			o.askAboutDroppedTicks()
 			return
 		}
+		fleet := slices.IndexFunc(steps, func(s adviceStep) bool { return s.has("--due") })
+		if fleet >= 0 && o.plan.Fleet && !o.triedFleet {
+			o.triedFleet = true
+			o.recoverFleet(steps[fleet])
+			continue
+		}
 		if steps[first].Command == previous {
 			o.Fatalf("why repeats the command %s", previous)
 		}
 		previous = steps[first].Command
 		o.follow(steps[first], steps[first+1:])
+		if fleet >= 0 { // it must not repeat the remedy's work
+			o.recoverFleet(steps[fleet])
+		}
 	}
 	o.Error("a command for each tick is not enough")
+}
+
+// recoverFleet runs a printed run --due. It must do the work of the newest due tick, or name the job as not run.
+func (o *onCall) recoverFleet(step adviceStep) {
+	dues := o.Dues(o.job)
+	newest := dues[len(dues)-1]
+	out := o.runDue(step.Command)
+	o.Pass(time.Minute)
+	if !o.isDone(newest) && !saysNotRun.MatchString(out.Stdout) {
+		o.Errorf("%s: did not do the work of %v", step.Command, newest)
+	}
 }
 
 // askAboutDroppedTicks follows the note of an incomplete list. It asks about each tick whose history shows
@@ -273,11 +305,13 @@ func (o *onCall) followAlert(m simulation.Message) {
 		switch {
 		case step.isRemedy():
 			if !o.closeWhatRan(step) && !o.promptWarns(step) {
-				o.run(step, exitOK, exitFailed) // a later tick or command may have done the work
+				o.run(step, exitOK)
 			}
 			text = ""
-		case step.has("why", "status", "history"):
+		case step.has("why"): // its exit code describes the tick
 			o.run(step, exitOK, exitFailed)
+		case step.has("status", "history"):
+			o.run(step, exitOK)
 		default:
 			text += line
 		}
@@ -356,8 +390,7 @@ func (o *onCall) run(step adviceStep, codes ...int) {
 		return
 	}
 	o.Pass(time.Minute)
-	undone := slices.DeleteFunc(o.duesOf(step), o.isDone)
-	if len(undone) > 0 && (out.Code == exitOK || step.has("--force")) { // a later tick can supersede an unforced run
+	if undone := slices.DeleteFunc(o.duesOf(step), o.isDone); len(undone) > 0 {
 		o.Errorf("%s: did not do the work of %v", step.Command, undone)
 	}
 	_, after := o.Audit(o.job, time.Now())
