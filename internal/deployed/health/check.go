@@ -45,7 +45,7 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 		stored.Record = withRule(stored.Record, r.job.HasRule())
 	}
 	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
-	l.settle(r.Lock, r.Done, r.at)
+	l.settle(r.Lock, r.watched, r.Done, r.at)
 	if ticks := r.unrecorded(&l); len(ticks) > 0 {
 		// The history shows when a pause began, so forget the guess that it explains all earlier ticks.
 		ticks = slices.DeleteFunc(ticks, func(m missedTick) bool { return m.times.fingerprint == "" })
@@ -72,17 +72,16 @@ func withRule(record string, rule bool) string {
 
 // settle applies what the lock item shows before the observer has received its events. It reports
 // whether a recent completion has passed ticks, whose own events may still be in flight.
-func (l *ledger) settle(s control.State, done, now time.Time) (awaitsEvent bool) {
+func (l *ledger) settle(s control.State, w history.Watched, done, now time.Time) (awaitsEvent bool) {
+	if g, found := skippedPeriod(s); found {
+		l.add(l.dueInGap(g, s, w))
+		l.waive(g, now)
+	}
 	if i := l.ticks.find(done); i >= 0 && l.ticks[i].passed.IsZero() {
 		l.ticks = l.ticks.withoutDelivered(done)
 	}
 	if run := s.Prev; run != nil && rerunCompleted(s, run.Tick, time.Time{}) {
 		l.ticks = l.ticks.withoutDelivered(run.Tick)
-	}
-	if g := s.Gap; g != nil && !g.From.IsZero() && !g.To.Before(s.Tick) { // an operator has skipped them, so they are a gap
-		l.ticks = slices.DeleteFunc(l.ticks, func(m missedTick) bool {
-			return m.passed.IsZero() && m.due.After(g.From) && !m.due.After(g.To)
-		})
 	}
 	passes := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
 	l.pass(done, now)

@@ -59,6 +59,8 @@ type Entry struct {
 	Unrecorded int // the number of further skipped items, whose keys only the log has
 
 	Remedy Remedy
+
+	ticksUnknown bool // each tick of a gap needs its own run, but their schedule is unknown
 }
 
 // Action is what a [Remedy] does.

@@ -34,11 +34,10 @@ func gapOf(s control.State) (_ control.Gap, found bool) {
 	return *g, !repeats
 }
 
-// recordGap copies the lock item's gap. If the job has missed ticks, only an operator's skip counts,
-// because any other gap consists of those ticks.
-func (l *ledger) recordGap(s control.State, tracksMissed bool, now time.Time) {
+// recordGap copies the lock item's gap.
+func (l *ledger) recordGap(s control.State, now time.Time) {
 	g, found := gapOf(s)
-	if !found || (tracksMissed && g.To.Before(s.Tick)) {
+	if !found {
 		return
 	}
 	stored := storedGap{From: g.From.UnixMilli(), To: g.To.UnixMilli(), At: now.UnixMilli()}
@@ -80,14 +79,15 @@ func (r Report) gapEntries() (entries []Entry) {
 	return entries
 }
 
-// listedAsMissed reports whether the ledger accounts for the ticks of a gap that CatchUp has cut off.
+// listedAsMissed reports whether the ledger accounts for a gap, because it has a missed or rerun tick in it.
 func (r Report) listedAsMissed(g control.Gap) bool {
-	inside := func(tick time.Time) bool { return tick.After(g.From) && !tick.After(g.To) }
-	if !r.TracksMissed() || !g.To.Before(r.Lock.Tick) || slices.ContainsFunc(r.ledger.Gaps, func(s storedGap) bool { return s.overlaps(g) }) {
+	copied := slices.ContainsFunc(r.ledger.Gaps, func(s storedGap) bool { return s.overlaps(g) })
+	if !r.TracksMissed() || copied {
 		return false
 	}
-	i := r.missed.search(g.To)
-	return (i >= 0 && inside(r.missed[i].due)) || slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return inside(fromMilli(ms)) })
+	hasMissed := slices.ContainsFunc(r.missed, func(m missedTick) bool { return inGap(g, m.due) })
+	hasRerun := slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return inGap(g, fromMilli(ms)) })
+	return hasMissed || hasRerun
 }
 
 func (r Report) gapEntry(g control.Gap) Entry {
@@ -95,8 +95,13 @@ func (r Report) gapEntry(g control.Gap) Entry {
 	switch {
 	case r.job.Spec.After != "":
 		e.Remedy.Needs = []Prerequisite{RerunUpstream}
-	case !r.job.CatchesUp() && e.First.Before(e.Last): // each run handles one tick
-		e.Remedy.Action, e.Remedy.First = ForceRange, g.From.Add(time.Second)
+	case r.job.CatchesUp(): // one run covers the whole gap
+	case hasStart(g.From) && r.changed.After(g.From): // the current schedule could select ticks that were never due
+		e.Remedy = Remedy{}
+		e.ticksUnknown = true
+	case e.First.Before(e.Last):
+		e.Remedy.Action = ForceRange
+		e.Remedy.First = g.From.Add(time.Second)
 	}
 	return e
 }

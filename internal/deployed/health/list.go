@@ -223,7 +223,7 @@ func workLeftEntry(u control.Undone) Entry {
 // firstDue returns the first due time in (since, last]. It returns last if there is none, or if it
 // is unknown.
 func (r Report) firstDue(since, last time.Time) time.Time {
-	if r.times == nil || since.Unix() <= 1 { // see [control.Controls.Skip]
+	if r.times == nil || !hasStart(since) {
 		return last
 	}
 	after := since.Add(time.Second)

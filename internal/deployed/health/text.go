@@ -23,7 +23,12 @@ func (k Kind) String() string {
 }
 
 // Label returns a short name for the entry, such as "work left".
-func (e Entry) Label() string { return e.Kind.String() }
+func (e Entry) Label() string {
+	if e.Missed.waived { // the lock item shows these ticks as a gap
+		return KindGap.String()
+	}
+	return e.Kind.String()
+}
 
 // Text describes the evidence in a phrase without a final period.
 func (e Entry) Text() string {
@@ -38,7 +43,7 @@ func (e Entry) Text() string {
 	case KindWorkLeft:
 		return e.workLeftText()
 	case KindGap:
-		if e.Since.Unix() <= 1 {
+		if !hasStart(e.Since) {
 			return "no run covered the time up to " + formatTime(e.Last)
 		}
 		return fmt.Sprintf("no run covered the time from %s to %s", formatTime(e.Since), formatTime(e.Last))

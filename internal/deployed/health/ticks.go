@@ -15,6 +15,7 @@ type missedTick struct {
 	// blocked reports that the tick may have run without the lock, although it has a cause. For example, a
 	// run could not reach the lock, so a bypass may have followed before its retry.
 	blocked bool
+	waived  bool // an operator has skipped the tick
 }
 
 // delivers reports whether a scheduled tick is the delivery of m. A manual run can choose any tick up
@@ -93,14 +94,14 @@ func (l tickList) ranges() (all []MissedTicks) {
 			all[n].Count++
 			all[n].passed = later(all[n].passed, m.passed)
 		} else {
-			all = append(all, MissedTicks{First: m.due, Last: m.due, Count: 1, Cause: m.cause, times: m.times, passed: m.passed, blocked: m.blocked})
+			all = append(all, MissedTicks{First: m.due, Last: m.due, Count: 1, Cause: m.cause, times: m.times, passed: m.passed, blocked: m.blocked, waived: m.waived})
 		}
 	}
 	return all
 }
 
 func (m MissedTicks) continuesWith(next missedTick) bool {
-	alike := m.Cause == next.cause && m.blocked == next.blocked && m.passed.IsZero() == next.passed.IsZero()
+	alike := m.Cause == next.cause && m.blocked == next.blocked && m.waived == next.waived && m.passed.IsZero() == next.passed.IsZero()
 	sameTimes := m.times.fingerprint == next.times.fingerprint && m.times.rule == next.times.rule
 	return alike && sameTimes && m.times.from(m.Last).Next(m.Last).Equal(next.due)
 }
