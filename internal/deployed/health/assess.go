@@ -77,7 +77,8 @@ type Report struct {
 //
 // For a job with After, also call [Report.WithUpstream].
 func Assess(j Job, lock control.State, watched history.Watched, delivered, now time.Time) Report {
-	lock, j.Deployed = Lock(j, lock, now), Deployed(j, watched)
+	lock = Lock(j, lock, now)
+	j.Deployed = Deployed(j, watched)
 	j, off, turnedOff := offState(j, lock, watched, now)
 	if watched.Rhythm != "" {
 		watched = Watched(j, watched, lock, now) // the observer may not have seen the latest change yet
@@ -85,9 +86,21 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 		watched.Since = p.Until
 	}
 	r := Report{
-		Lock: lock, Phase: Phase(lock, now), Done: lock.Tick, NextAttempt: NextAttempt(lock, now), Since: watched.Since,
-		Paused: lock.Rests && lock.Paused != nil, Disabled: j.Disabled, Off: off, turnedOff: turnedOff,
-		watched: watched, delivered: delivered, at: now, job: j, changed: watched.Changed, times: dueTimes(j, cmp.Or(delivered, lock.Tick, watched.Since)),
+		Lock:        lock,
+		Phase:       Phase(lock, now),
+		Done:        lock.Tick,
+		NextAttempt: NextAttempt(lock, now),
+		Since:       watched.Since,
+		Paused:      lock.Rests && lock.Paused != nil,
+		Disabled:    j.Disabled,
+		Off:         off,
+		turnedOff:   turnedOff,
+		watched:     watched,
+		delivered:   delivered,
+		at:          now,
+		job:         j,
+		changed:     watched.Changed,
+		times:       dueTimes(j, cmp.Or(delivered, lock.Tick, watched.Since)),
 	}
 	_, r.Partitions = units(lock, now)
 	if j.Tickless {
@@ -96,48 +109,60 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	if r.Paused {
 		return r
 	}
+	return r.withProblems().withUnproven(now).withObstacle(watched)
+}
+
+// withProblems sets Failure, Overdue, Cause and Undelivered, for a job that is not paused.
+func (r Report) withProblems() Report {
+	j, lock := r.job, r.Lock
 	r.Failure = j.Problem
 	if !r.failureSkipped() {
-		r.Failure = cmp.Or(r.Failure, failure(j, lock, now))
+		r.Failure = cmp.Or(r.Failure, failure(j, lock, r.at))
 	}
 	if !r.Disabled && j.Spec.After == "" {
-		r.Overdue, r.Undelivered = missed(j, r.Done, watched, delivered, now)
+		r.Overdue, r.Undelivered = missed(j, r.Done, r.watched, r.delivered, r.at)
 	}
-	if j.Spec.FinishWithin == 0 || lock.Rests || j.Problem != "" || !r.Undelivered.After(lock.Pending) {
+	observerCannotStart := j.Spec.FinishWithin == 0 || lock.Rests || j.Problem != ""
+	if observerCannotStart || !r.Undelivered.After(lock.Pending) {
 		r.Undelivered = time.Time{}
 	}
 	// A started tick must finish even if the schedule is disabled, and only its own time counts.
 	if lock.Chain != nil {
 		r.Overdue = time.Time{}
-		if at := lock.OverdueAt(); !at.IsZero() && !now.Before(at) || r.Phase == phase.OutOfTime {
+		deadline := lock.OverdueAt()
+		pastDeadline := !deadline.IsZero() && !r.at.Before(deadline)
+		if pastDeadline || r.Phase == phase.OutOfTime {
 			r.Overdue = firstAttempted(j, lock)
 		}
 	}
 	if !r.Overdue.IsZero() {
-		r.Cause = cmp.Or(j.Problem, cause(r, now))
+		r.Cause = cmp.Or(j.Problem, cause(r, r.at))
 	}
-	return r.withUnproven(now).withObstacle(watched)
+	return r
 }
 
-// failureSkipped reports whether an operator has skipped the tick of the job's last run. Only the time
-// of the skip tells that run from a later rerun, and the observer may not have recorded it yet.
+// failureSkipped reports whether an operator has skipped the tick of the job's last run, after that run.
+// A rerun that fails after the skip is a new failure.
 func (r Report) failureSkipped() bool {
-	s, edited := r.Lock, r.watched.Edited
-	g, found := gapOf(s)
+	s := r.Lock
+	g, found := skippedPeriod(s)
 	idle := !s.Held() && !s.Rests && s.Chain == nil && s.Prev != nil
-	if !found || !idle || g.To.Before(s.Tick) {
+	if !found || !idle {
 		return false
 	}
-	inGap := s.Prev.Tick.After(g.From) && !s.Prev.Tick.After(g.To)
-	return inGap && (edited.Before(g.To) || !edited.Before(s.Prev.Started))
+	skipTimeUnknown := r.watched.Edited.Before(g.To) // the observer has not recorded the skip yet
+	skippedAfterRun := !r.watched.Edited.Before(s.Prev.Started)
+	return inGap(g, s.Prev.Tick) && (skipTimeUnknown || skippedAfterRun)
 }
 
 // firstAttempted returns the tick whose first attempt made the job overdue. Until a run saves a
 // cursor, each newer tick replaces that tick on the lock item.
 func firstAttempted(j Job, s control.State) time.Time {
-	tick, attempted := s.Chain.Tick, s.OverdueAt().Add(-j.Spec.FinishWithin)
-	if w, err := j.Entry().Watch(); err == nil && tick.After(attempted) && !s.OverdueAt().IsZero() {
-		if first := w.Schedule.From(tick).Last(attempted); first.After(s.Tick) {
+	tick := s.Chain.Tick
+	firstAttempt := s.OverdueAt().Add(-j.Spec.FinishWithin)
+	mayBeReplaced := tick.After(firstAttempt) && !s.OverdueAt().IsZero()
+	if w, err := j.Entry().Watch(); err == nil && mayBeReplaced {
+		if first := w.Schedule.From(tick).Last(firstAttempt); first.After(s.Tick) {
 			return first
 		}
 	}
@@ -149,16 +174,21 @@ func firstAttempted(j Job, s control.State) time.Time {
 func missed(j Job, done time.Time, watched history.Watched, delivered, now time.Time) (late, newest time.Time) {
 	w, err := j.Entry().Watch()
 	if err != nil { // without a schedule, only the expected interval is known
-		if every := j.Spec.ExpectedInterval; j.Spec.Schedule == "" && every > 0 && !done.IsZero() && now.Sub(done) > every {
+		every := j.Spec.ExpectedInterval
+		expectsRun := j.Spec.Schedule == "" && every > 0 && !done.IsZero()
+		if expectsRun && now.Sub(done) > every {
 			late = done.Add(every)
 		}
-		return late, newest
+		return late, time.Time{}
 	}
-	w.Since, w.Done = watched.Since, done
+	w.Since = watched.Since
+	w.Done = done
 	if j.NeedsDelivered() && !delivered.Before(watched.Changed) { // an earlier schedule had another phase
 		w.Delivered = delivered
 	}
-	if awaited := w.Awaited(); w.Overdue(now) && untilEnd(j, awaited).Equal(awaited) {
+	awaited := w.Awaited()
+	withinDates := untilEnd(j, awaited).Equal(awaited)
+	if w.Overdue(now) && withinDates {
 		late = awaited
 	}
 	return late, w.Missed(now)

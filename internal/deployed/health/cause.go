@@ -3,7 +3,6 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -45,6 +44,7 @@ func crashed(s control.State) string {
 func failedRun(r *control.Record) string {
 	switch {
 	case r == nil:
+		return ""
 	case r.Ended.IsZero():
 		return fmt.Sprintf("the run that started at %s crashed or timed out", formatTime(r.Started))
 	case singleton.Outcome(r.Outcome).Err():
@@ -91,15 +91,19 @@ func (u Unit) ended() int {
 
 // cause returns [Report.Cause].
 func cause(r Report, now time.Time) string {
-	s, last := r.Lock, LastRun(r.Lock)
-	switch holder := Holder(s, now); {
+	s := r.Lock
+	last := LastRun(s)
+	holder := Holder(s, now)
+	idleSinceDue := holder == phase.Free && last.Started.Before(r.Overdue)
+	diedBeforeDue := holder == phase.Dead && s.Renewed.Before(r.Overdue)
+	switch {
 	case s.Rests:
 		return invalidPause
 	case len(s.Faults) > 0:
 		return s.Faults[0]
 	case s.Chain != nil:
 		return unfinishedCause(r, now)
-	case holder == phase.Free && last.Started.Before(r.Overdue), holder == phase.Dead && s.Renewed.Before(r.Overdue):
+	case idleSinceDue, diedBeforeDue:
 		return "no run has started since it was due: the tick was never delivered, or the function cannot start or cannot acquire its lock"
 	case holder == phase.Dead:
 		return crashed(s)
@@ -113,7 +117,8 @@ func cause(r Report, now time.Time) string {
 
 // unfinishedCause says why a started tick is overdue, and what happens next.
 func unfinishedCause(r Report, now time.Time) string {
-	c, problem := r.Lock.Chain, Worst(r.Lock, now).problem(now)
+	c := r.Lock.Chain
+	problem := Worst(r.Lock, now).problem(now)
 	resumes := "it resumes at the next tick"
 	if r.Disabled {
 		resumes = "its schedule is off, so it waits for `solotick resume`"
@@ -122,7 +127,9 @@ func unfinishedCause(r Report, now time.Time) string {
 	if r.Phase != phase.OutOfTime {
 		ends = "its FinishWithin period allows no further attempt, and " + resumes
 	}
-	switch wait, continues := WaitUntil(r.Lock, now), Resumes(r.Lock, now); {
+	wait := WaitUntil(r.Lock, now)
+	continues := Resumes(r.Lock, now)
+	switch {
 	case c.Skipping:
 		return "the command that skips the tick has not finished"
 	case c.StoppedBy != "":
@@ -145,12 +152,17 @@ func unfinishedCause(r Report, now time.Time) string {
 	return fmt.Sprintf("it is still running after %d invocations, because each new tick or wait grants more time; if its cursor never ends, it runs until an operator pauses the job", c.Invocations)
 }
 
-// Neglected reports whether the observer should have continued the unfinished tick by now.
+// Neglected reports whether the observer should have continued the unfinished tick by now. That is so if
+// every awaited unit has been ready for longer than observerLag.
 func (r Report) Neglected(now time.Time) bool {
-	return !slices.ContainsFunc(awaited(r.Lock, now), func(u Unit) bool {
-		last := later(LastRun(u.State).Ended, later(u.State.Renewed, LastRun(r.Lock).Ended))
-		return u.Phase != phase.Ready || now.Sub(later(last, u.next)) <= observerLag
-	})
+	for _, u := range awaited(r.Lock, now) {
+		lastActive := latest(LastRun(u.State).Ended, u.State.Renewed, LastRun(r.Lock).Ended)
+		readySince := later(lastActive, u.next)
+		if u.Phase != phase.Ready || now.Sub(readySince) <= observerLag {
+			return false
+		}
+	}
+	return true
 }
 
 // excerpt appends "..." to an error that the lock item may have truncated.

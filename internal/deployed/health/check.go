@@ -31,12 +31,17 @@ func (r Report) unrecorded(l *ledger) tickList {
 		return nil
 	}
 	ticks := r.outstanding(l.times)
-	if m, found := r.failedTick(l.times); found && ticks.find(r.failingRun().Tick) < 0 && !m.due.After(r.outOfTime()) {
-		ticks = ticks.with(m)
+	if failed, found := r.failedTick(l.times); found {
+		unlisted := ticks.find(r.failingRun().Tick) < 0
+		if unlisted && !failed.due.After(r.outOfTime()) {
+			ticks = ticks.with(failed)
+		}
 	}
-	return slices.DeleteFunc(ticks, func(m missedTick) bool {
-		return len(l.ticks) > 0 && !m.due.After(l.ticks[len(l.ticks)-1].due.Add(m.times.early()))
-	})
+	if len(l.ticks) == 0 {
+		return ticks
+	}
+	newest := l.ticks[len(l.ticks)-1].due
+	return slices.DeleteFunc(ticks, func(m missedTick) bool { return !m.due.After(newest.Add(m.times.early())) })
 }
 
 // Checked returns the ledger after a full check. The entries are the results of [Report.CheckQueries].
@@ -47,8 +52,9 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
 	l.settle(r.Lock, r.watched, r.Done, r.at)
 	if ticks := r.unrecorded(&l); len(ticks) > 0 {
-		// The history shows when a pause began, so forget the guess that it explains all earlier ticks.
+		// A tick that is not on the schedule counts only if the history shows that a trigger delivered it.
 		ticks = slices.DeleteFunc(ticks, func(m missedTick) bool { return m.times.fingerprint == "" })
+		// The history shows when a pause began, so forget the guess that it explains all earlier ticks.
 		for i, m := range ticks {
 			if m.cause == CausePaused {
 				ticks[i].cause = ""
@@ -57,8 +63,8 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 		span := interval{since: r.Done, end: r.outOfTime(), times: l.times, watched: r.watched, now: r.at}
 		l.add(span.explain(ticks, Records{Lock: r.Lock, History: entries}))
 	}
-	unconfirmed := func(m missedTick) bool { return m.cause == "" && m.due.UnixMilli() > l.Checked }
-	if !r.Disabled && !settingsUnknown(r.job) && slices.ContainsFunc(l.ticks, unconfirmed) {
+	scheduleInForce := !r.Disabled && !settingsUnknown(r.job)
+	if scheduleInForce && slices.ContainsFunc(l.ticks, l.unconfirmed) {
 		l.Checked = r.at.UnixMilli()
 	}
 	return l.encode(r.at)
@@ -83,7 +89,8 @@ func (l *ledger) settle(s control.State, w history.Watched, done, now time.Time)
 	if run := s.Prev; run != nil && rerunCompleted(s, run.Tick, time.Time{}) {
 		l.ticks = l.ticks.withoutDelivered(run.Tick)
 	}
-	passes := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
+	passesTicks := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
 	l.pass(done, now)
-	return passes && s.Prev != nil && now.Sub(s.Prev.Ended) < time.Minute
+	justEnded := s.Prev != nil && now.Sub(s.Prev.Ended) < time.Minute
+	return passesTicks && justEnded
 }

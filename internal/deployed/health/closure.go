@@ -46,8 +46,10 @@ func (all Closures) Of(tick time.Time) (_ Closure, found bool) {
 	return Closure{}, false
 }
 
+// names reports whether a tick is in the closed range. A closure of a trigger names no tick.
 func (c Closure) names(tick time.Time) bool {
-	return !c.Trigger && !tick.Before(c.First.Truncate(time.Minute)) && !tick.After(c.end())
+	start := c.First.Truncate(time.Minute)
+	return !c.Trigger && !tick.Before(start) && !tick.After(c.end())
 }
 
 // end returns the newest closed tick. A tick that was not yet due cannot be closed.
@@ -64,31 +66,35 @@ func (all Closures) hide(e Entry) bool {
 	return slices.ContainsFunc(all, func(c Closure) bool { return c.hides(e) })
 }
 
+// hides reports whether the closure names both ends of an entry, and is not older than its evidence.
 func (c Closure) hides(e Entry) bool {
-	includesStart := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
-	return (includesStart || c.names(e.First)) && c.names(e.Last) && !e.At.After(c.At)
+	includesSince := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
+	includesStart := includesSince || c.names(e.First)
+	return includesStart && c.names(e.Last) && !e.At.After(c.At)
 }
 
 // WithClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
 // Call it after [Report.WithLedger].
 func (r Report) WithClosures(all Closures) Report {
 	r.Closures = all
-	var ended *Closure
-	byRun := r.Failure != "" && r.job.Problem == "" && r.Lock.Chain == nil && !r.Lock.Rests
-	if run := r.failingRun(); byRun && r.closable(run.Tick) {
+	var lastApplied *Closure
+	failsByRun := r.Failure != "" && r.job.Problem == "" && r.Lock.Chain == nil && !r.Lock.Rests
+	if run := r.failingRun(); failsByRun && r.closable(run.Tick) {
 		if c, found := all.Of(run.Tick); found && !run.Started.After(c.At) {
-			r.Failure, ended = "", &c
+			r.Failure = ""
+			lastApplied = &c
 		}
 	}
-	for r.closable(r.Overdue) {
+	for r.closable(r.Overdue) { // the tick after a closed one can be overdue too
 		c, found := all.Of(r.Overdue)
 		if !found {
 			break
 		}
-		r, ended = r.overdueAfter(c.end()), &c
+		r = r.overdueAfter(c.end())
+		lastApplied = &c
 	}
-	if r.Failure == "" && r.Overdue.IsZero() && ended != nil {
-		r.Closed = ended
+	if r.Failure == "" && r.Overdue.IsZero() && lastApplied != nil {
+		r.Closed = lastApplied
 	}
 	return r.withRanges()
 }
@@ -96,23 +102,24 @@ func (r Report) WithClosures(all Closures) Report {
 // closable reports whether a closure can end the problem of a tick. A job that catches up would still
 // process a tick that is not completed.
 func (r Report) closable(tick time.Time) bool {
-	return !tick.IsZero() && !r.job.Tickless && (!r.job.CatchesUp() || !tick.After(r.Lock.Tick))
+	nextRunCovers := r.job.CatchesUp() && tick.After(r.Lock.Tick)
+	return !tick.IsZero() && !r.job.Tickless && !nextRunCovers
 }
 
 // NewClosure returns the closure of the ticks from first to last. It omits the newest ticks of a range if they
 // are not listed yet, because they can still fail.
 func (r Report) NewClosure(first, last time.Time) Closure {
 	c := Closure{First: first, Last: last, At: r.at}
-	until := later(first, later(r.Done, r.outOfTime()))
+	newestClosable := latest(first, r.Done, r.outOfTime())
 	for _, e := range r.Unfinished().All() {
-		until = later(until, e.Last)
+		newestClosable = later(newestClosable, e.Last)
 		startsEarlier := !e.Since.IsZero() && (c.Since.IsZero() || e.Since.Before(c.Since))
 		if startsEarlier && c.hides(e) {
 			c.Since = e.Since
 		}
 	}
-	if until.Before(last.Truncate(time.Minute)) {
-		c.Last = until
+	if newestClosable.Before(last.Truncate(time.Minute)) {
+		c.Last = newestClosable
 	}
 	return c
 }
@@ -132,7 +139,8 @@ func (r Report) CheckClose(first, last time.Time) error {
 	}
 	closed := r.WithClosures(append(slices.Clip(r.Closures), c))
 	same := func(a, b Entry) bool { return a.Kind == b.Kind && a.Count == b.Count && a.First.Equal(b.First) }
-	if closed.Failure == r.Failure && slices.EqualFunc(r.Unfinished().All(), closed.Unfinished().All(), same) {
+	sameList := slices.EqualFunc(r.Unfinished().All(), closed.Unfinished().All(), same)
+	if closed.Failure == r.Failure && sameList {
 		return ErrNothingToClose
 	}
 	return nil

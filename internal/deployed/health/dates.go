@@ -56,10 +56,10 @@ func offState(j Job, lock control.State, watched history.Watched, now time.Time)
 		return j, "", false
 	case j.Found != nil: // discovery has just read the trigger, so it knows better than the observer
 		return j, "", TurnedOff(j, watched)
-	case j.Disabled, watched.Trigger == "":
+	case j.Disabled, watched.Trigger == "": // the deployment disables the schedule, or it is on
 		return j, "", false
 	}
-	j.Disabled = true
+	j.Disabled = true // the observer has found a stack's schedule off
 	if watched.Trigger == TriggerIdle {
 		return j, "", false
 	}

@@ -111,9 +111,10 @@ func (e Entry) Includes(tick time.Time) bool {
 	case KindMissed:
 		return e.Missed.Includes(tick)
 	case KindWorkLeft, KindGap:
-		return tick.Equal(e.Last) || (tick.Sub(e.Since) >= time.Second && tick.Before(e.Last))
+		afterStart := tick.Sub(e.Since) >= time.Second // Since is rounded down to a second
+		return tick.Equal(e.Last) || (afterStart && tick.Before(e.Last))
 	case KindSkippedItems:
-		return tick.Equal(e.Last) || slices.ContainsFunc(e.Items, func(item events.SkippedItem) bool { return item.Tick.Equal(tick) })
+		return tick.Equal(e.Last) || len(itemsOf(e.Items, tick)) > 0
 	default:
 		return !tick.Before(e.First) && !tick.After(e.Last)
 	}
@@ -134,7 +135,8 @@ func (e Entry) Ticks() (ticks []time.Time) {
 // does reports whether the remedy of e does the work of another entry too.
 func (e Entry) does(other Entry) bool {
 	forces := e.Remedy.Action == ForceTick || e.Remedy.Action == ForceRange
-	if !forces || !e.Includes(other.First) || !e.Includes(other.Last) {
+	includesOther := e.Includes(other.First) && e.Includes(other.Last)
+	if !forces || !includesOther {
 		return false
 	}
 	if e.Kind == KindGap && other.Kind == KindWorkLeft && other.Last.Equal(e.Last) {

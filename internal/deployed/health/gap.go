@@ -14,36 +14,64 @@ import (
 // job has no gap, or that an operator's skip or a tick with work left explains it.
 func GapQueries(s control.State, now time.Time) []history.Query {
 	g := s.Gap
-	if g == nil || g.From.IsZero() || !g.To.Before(s.Tick) || now.Sub(g.To) > history.Retention ||
-		slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return u.Tick.Sub(g.To).Abs() < time.Second }) {
+	if g == nil || g.From.IsZero() {
+		return nil
+	}
+	skipped := !g.To.Before(s.Tick)
+	historyExpired := now.Sub(g.To) > history.Retention
+	if skipped || historyExpired || leftWorkAt(s, g.To) {
 		return nil
 	}
 	// A skip follows the end of its gap, which can hold more failed runs than one query returns.
-	return []history.Query{{From: g.From, Limit: 1000, OldestFirst: true}, {From: g.To.Add(-time.Second), Limit: 1000, OldestFirst: true}}
+	return []history.Query{
+		{From: g.From, Limit: 1000, OldestFirst: true},
+		{From: g.To.Add(-time.Second), Limit: 1000, OldestFirst: true},
+	}
 }
+
+// leftWorkAt reports whether the tick at the end of a gap completed with work left.
+func leftWorkAt(s control.State, end time.Time) bool {
+	return slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return sameSecond(u.Tick, end) })
+}
+
+// sameSecond reports whether two times are less than a second apart. Stored gaps are rounded to seconds.
+func sameSecond(a, b time.Time) bool { return a.Sub(b).Abs() < time.Second }
 
 // GapHasDueTime reports whether the job's gap includes a due time, or its schedule is unknown.
 func (r Report) GapHasDueTime() bool {
 	g := r.Lock.Gap
-	return g != nil && (r.times == nil || !r.times.Schedule.From(g.From).Next(g.From.Add(time.Second)).After(g.To))
+	if g == nil {
+		return false
+	}
+	if r.times == nil {
+		return true
+	}
+	firstDue := r.times.Schedule.From(g.From).Next(g.From.Add(time.Second))
+	return !firstDue.After(g.To)
 }
 
 // GapNotice describes the gap of a job without After. It reports false if an operator caused the gap,
 // with a skip, a pause or a change of the schedule. A pause does not excuse ticks that had failed.
 func GapNotice(s control.State, w history.Watched, entries []history.Entry) (_ Notice, found bool) {
-	g, failed := s.Gap, false
+	g := s.Gap
+	failed := false
 	for _, e := range entries {
 		h := e.Detail.About()
 		switch d := e.Detail.(type) {
 		case events.ControlChanged:
-			if d.Control == events.ControlSkip && h.Tick.Sub(g.To).Abs() < time.Second {
+			if d.Control == events.ControlSkip && sameSecond(h.Tick, g.To) {
 				return Notice{}, false
 			}
 		case events.RunEnded:
-			failed = failed || (causeOf(d.Outcome) == CauseFailed && h.Tick.Sub(g.From) >= time.Second && !h.Tick.After(g.To))
+			inside := h.Tick.Sub(g.From) >= time.Second && !h.Tick.After(g.To)
+			if causeOf(d.Outcome) == CauseFailed && inside {
+				failed = true
+			}
 		}
 	}
-	if p := s.Paused; !failed && (w.Since.After(g.From) || (p != nil && p.Until.After(g.From) && p.At.Before(s.Tick))) {
+	resumedOrRescheduled := w.Since.After(g.From)
+	pauseOverlaps := s.Paused != nil && s.Paused.Until.After(g.From) && s.Paused.At.Before(s.Tick)
+	if !failed && (resumedOrRescheduled || pauseOverlaps) {
 		return Notice{}, false
 	}
 	return Notice{

@@ -17,6 +17,7 @@ type storedGap struct {
 	At   int64 `json:"at"` // when the observer recorded it
 }
 
+// overlaps reports whether the gaps share more than the second that rounding can add.
 func (g storedGap) overlaps(other control.Gap) bool {
 	return other.To.Sub(fromMilli(g.From)) > time.Second && fromMilli(g.To).Sub(other.From) > time.Second
 }
@@ -29,7 +30,7 @@ func gapOf(s control.State) (_ control.Gap, found bool) {
 		return control.Gap{}, false
 	}
 	repeats := slices.ContainsFunc(s.Undone, func(u control.Undone) bool {
-		return u.Tick.Sub(g.To).Abs() < time.Second && u.Since.Sub(g.From) < time.Second
+		return sameSecond(u.Tick, g.To) && u.Since.Sub(g.From) < time.Second
 	})
 	return *g, !repeats
 }
@@ -52,14 +53,16 @@ func (l *ledger) recordGap(s control.State, now time.Time) {
 func (l *ledger) coverGaps(since, tick time.Time) {
 	var rest []storedGap
 	for _, g := range l.Gaps {
-		switch from := fromMilli(g.From); {
-		case since.Sub(from) >= time.Minute || tick.Sub(from) <= time.Second:
-		case !tick.Before(fromMilli(g.To).Truncate(time.Minute)):
-			continue
-		default:
+		from := fromMilli(g.From)
+		missesStart := since.Sub(from) >= time.Minute || tick.Sub(from) <= time.Second
+		reachesEnd := !tick.Before(fromMilli(g.To).Truncate(time.Minute))
+		switch {
+		case missesStart:
+			rest = append(rest, g)
+		case !reachesEnd:
 			g.From = tick.UnixMilli()
+			rest = append(rest, g)
 		}
-		rest = append(rest, g)
 	}
 	l.Gaps = rest
 }
@@ -71,7 +74,8 @@ func (r Report) gapEntries() (entries []Entry) {
 		entries = append(entries, r.gapEntry(current))
 	}
 	for _, g := range r.ledger.Gaps {
-		if (found && g.overlaps(current)) || rerunCompleted(r.Lock, fromMilli(g.To), fromMilli(g.At)) {
+		isCurrent := found && g.overlaps(current)
+		if isCurrent || rerunCompleted(r.Lock, fromMilli(g.To), fromMilli(g.At)) {
 			continue
 		}
 		entries = append(entries, r.gapEntry(control.Gap{From: fromMilli(g.From), To: fromMilli(g.To)}))

@@ -29,15 +29,23 @@ type storedError struct {
 	Rerun int64 `json:"rerun,omitempty"`
 }
 
-// recordIgnored copies the error that a run has ignored.
+// recordIgnored copies the error that a run has ignored, unless the ledger has a later error or rerun of
+// its tick.
 func (l *ledger) recordIgnored(i control.IgnoredError) {
 	stored := storedError{Tick: i.Tick.UnixMilli(), At: i.At.UnixMilli(), Err: cut.Short(i.Err, 120), AfterCommit: i.AfterCommit}
-	switch known := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Tick == stored.Tick }); {
+	known := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Tick == stored.Tick })
+	switch {
 	case known < 0:
 		l.Ignored = append(l.Ignored, stored)
 	case stored.At > max(l.Ignored[known].At, l.Ignored[known].Rerun):
 		l.Ignored[known] = stored
 	}
+	l.limitIgnored()
+}
+
+// limitIgnored applies the limits after one error was added. It drops the oldest error whose tick has been
+// rerun, or else the oldest of all.
+func (l *ledger) limitIgnored() {
 	if n := len(l.Ignored) - maxErrorTexts; n > 0 {
 		l.Ignored[n-1].Err = ""
 	}
@@ -56,7 +64,8 @@ func (l *ledger) coverIgnored(rerun events.RunEnded, tick time.Time) {
 	for i, stored := range l.Ignored {
 		at := fromMilli(stored.Tick)
 		inside := !rerun.Since.IsZero() && at.Sub(rerun.Since) >= time.Minute && at.Before(tick)
-		if (inside || sameMinute(at, tick)) && rerun.At.UnixMilli() > stored.At {
+		covered := inside || sameMinute(at, tick)
+		if covered && rerun.At.UnixMilli() > stored.At {
 			l.Ignored[i].Rerun = rerun.At.UnixMilli()
 		}
 	}
@@ -77,8 +86,10 @@ func (r Report) ignoredEntries() (entries []Entry) {
 	for _, stored := range r.ledger.Ignored {
 		i := control.IgnoredError{Tick: fromMilli(stored.Tick), At: fromMilli(stored.At), AfterCommit: stored.AfterCommit}
 		i.Err = cmp.Or(stored.Err, "see the history")
-		rerun := stored.Rerun != 0 || (rerunCompleted(r.Lock, i.Tick, i.At) && !retried(r.Lock, i.Tick))
-		if !rerun && !i.Tick.After(r.Lock.Tick) {
+		justRerun := rerunCompleted(r.Lock, i.Tick, i.At) && !retried(r.Lock, i.Tick)
+		rerun := stored.Rerun != 0 || justRerun
+		completed := !i.Tick.After(r.Lock.Tick)
+		if !rerun && completed {
 			add(i, Incomplete)
 		}
 	}

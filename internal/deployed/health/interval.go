@@ -42,41 +42,11 @@ func trackedSince(w history.Watched) time.Time { return later(w.Tracked, w.Chang
 // explain returns the interval's missed ticks with their causes, given its due times. It adds the other
 // ticks that were delivered, as under another schedule, and removes those that the history shows as completed.
 func (v interval) explain(ticks tickList, records Records) tickList {
-	var completed []time.Time
-	for _, entry := range records.History {
-		var cause string
-		var source events.Kind
-		blocked := false
-		switch d := entry.Detail.(type) {
-		case events.RunStarted:
-			cause, source = CauseFailed, d.TickSource
-		case events.RunEnded:
-			cause, source = causeOf(d.Outcome), d.TickSource
-			blocked = d.Outcome == string(singleton.Blocked)
-			if completes(d) {
-				completed = append(completed, cmp.Or(d.RunsTick, d.Tick))
-			}
-		}
-		if cause != "" {
-			ticks = v.withRun(ticks, entry.Detail.About().Tick, cause, isScheduled(source))
-		}
-		if !blocked {
-			continue
-		}
-		if i := ticks.find(v.onTime(entry.Detail.About().Tick)); i >= 0 {
-			ticks[i].blocked = true
-		}
-	}
+	ticks, completed := v.withRuns(ticks, records.History)
 	if v.since.IsZero() {
 		ticks = v.withoutUnproven(ticks, completed)
 	}
-	from, to := pausedBetween(v.watched, records, v.now)
-	for i, m := range ticks {
-		if m.cause == "" && m.due.After(from.Add(-time.Minute)) && !m.due.After(to) {
-			ticks[i].cause = CausePaused
-			ticks[i].blocked = m.due.Before(from) // it may have run before the pause began
-		}
-	}
+	v.markPaused(ticks, records)
 	slices.SortFunc(completed, time.Time.Compare)
 	for _, tick := range slices.Compact(completed) {
 		ticks = ticks.withoutDelivered(tick)
@@ -85,21 +55,60 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 	return ticks
 }
 
+// withRuns applies each recorded run that did not complete its tick. It also returns the completed ticks.
+func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList, completed []time.Time) {
+	for _, entry := range entries {
+		switch d := entry.Detail.(type) {
+		case events.RunStarted: // it counts as failed unless a completion removes its tick
+			ticks = v.withRun(ticks, d.Tick, CauseFailed, isScheduled(d.TickSource))
+		case events.RunEnded:
+			if completes(d) {
+				completed = append(completed, cmp.Or(d.RunsTick, d.Tick))
+			}
+			if cause := causeOf(d.Outcome); cause != "" {
+				ticks = v.withRun(ticks, d.Tick, cause, isScheduled(d.TickSource))
+			}
+			if d.Outcome != string(singleton.Blocked) {
+				continue
+			}
+			if i := ticks.find(v.onTime(d.Tick)); i >= 0 {
+				ticks[i].blocked = true
+			}
+		}
+	}
+	return ticks, completed
+}
+
+// markPaused gives the cause "paused" to the ticks without a cause that were due during a pause, or in the
+// minute before it.
+func (v interval) markPaused(ticks tickList, records Records) {
+	from, to := pausedBetween(v.watched, records, v.now)
+	for i, m := range ticks {
+		duringPause := m.due.After(from.Add(-time.Minute)) && !m.due.After(to)
+		if !m.hasCause() && duringPause {
+			ticks[i].cause = CausePaused
+			ticks[i].blocked = m.due.Before(from) // it may have run before the pause began
+		}
+	}
+}
+
 // markBypassedRetries marks the failed ticks that Lambda could still retry when a tick without a recorded
 // run was due. A bypass would explain that tick, and would also have let the retry run without the lock.
 func markBypassedRetries(ticks tickList) {
-	var unrecorded time.Time
+	var unrecorded time.Time // the next due time without a recorded run
 	for i, m := range slices.Backward(ticks) {
+		retryOverlaps := !unrecorded.IsZero() && unrecorded.Sub(m.due) <= missedDelay
 		switch {
-		case m.cause == "":
+		case !m.hasCause():
 			unrecorded = m.due
-		case m.cause == CauseFailed && !unrecorded.IsZero() && unrecorded.Sub(m.due) <= missedDelay:
+		case m.cause == CauseFailed && retryOverlaps:
 			ticks[i].blocked = true
 		}
 	}
 }
 
-// withRun applies a run that did not complete its tick.
+// withRun applies a run that did not complete its tick. A listed tick keeps its most serious cause. Any
+// other tick is added if a trigger delivered it within the interval.
 func (v interval) withRun(ticks tickList, tick time.Time, cause string, scheduled bool) tickList {
 	rank := func(cause string) int { // a pause does not excuse a failed tick whose retry it rejects
 		return slices.Index([]string{"", CauseSkipped, CausePaused, CauseFailed}, cause)
@@ -123,7 +132,7 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 // completed tick. Before its first recorded run, the function may have run without the lock. After a
 // recorded completion, the item was deleted, and the events of later completions may be lost.
 func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickList {
-	var deleted time.Time
+	var deleted time.Time // the newest tick that the deleted item had completed
 	for _, tick := range completed {
 		if tick.Before(v.end) {
 			deleted = later(deleted, tick)
@@ -132,17 +141,23 @@ func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickLis
 	if !deleted.IsZero() {
 		return slices.DeleteFunc(ticks, func(m missedTick) bool { return m.cause == "" || m.due.Before(deleted) })
 	}
-	return ticks[max(slices.IndexFunc(ticks, func(m missedTick) bool { return m.cause != "" }), 0):]
+	if firstRun := slices.IndexFunc(ticks, missedTick.hasCause); firstRun >= 0 {
+		return ticks[firstRun:]
+	}
+	return ticks
 }
 
-// onTime moves a rule's tick back if it has slipped into the next minute, which can have its own due
-// time. It assumes that the rule fires within 30 seconds of where it fired for since.
+// onTime moves a rule's tick back by a minute if it has slipped into the next minute, which can have its own
+// due time. It assumes that the rule fires at most 30 seconds later in its minute than it did for since.
 func (v interval) onTime(tick time.Time) time.Time {
-	t, earlier := v.times, tick.Add(-time.Minute)
+	t := v.times
 	if !t.rule || t.every > 0 || v.since.IsZero() {
 		return tick
 	}
-	if usual := v.since.Sub(t.Last(v.since)); tick.Sub(t.Last(earlier)) < min(usual+30*time.Second, lateRule) {
+	earlier := tick.Add(-time.Minute)
+	usualDelay := v.since.Sub(t.Last(v.since))
+	delayIfSlipped := tick.Sub(t.Last(earlier))
+	if delayIfSlipped < min(usualDelay+30*time.Second, lateRule) {
 		return earlier
 	}
 	return tick
@@ -168,7 +183,8 @@ func pausedBetween(w history.Watched, records Records, now time.Time) (from, to 
 			from = at
 		}
 	}
-	if to = pauseEnd(w); w.Rests {
+	to = pauseEnd(w)
+	if w.Rests {
 		to = now
 	}
 	if p := records.Lock.Paused; p != nil {

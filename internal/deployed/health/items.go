@@ -43,21 +43,34 @@ func NewSkips(s control.State, reported int, through time.Time) Skips {
 	if len(settled) == 0 && unsettled > 0 { // the unfinished tick may have skipped more items than are listed
 		return Skips{Total: reported}
 	}
-	if n := len(settled); n > 0 {
-		// A forced rerun or a run without a tick may still add items.
-		if tick := settled[n-1].Tick; s.Run != nil && s.Run.Tick.Equal(tick) || s.Rerun != nil && !s.Rerun.Done && s.Rerun.Tick.Equal(tick) {
-			return Skips{Total: reported}
-		}
+	if len(settled) > 0 && mayAddItems(s, settled[len(settled)-1].Tick) {
+		return Skips{Total: reported}
 	}
 	// A rerun can add its items after those of a tick that completes later. Put the new ticks last.
-	isOld := func(item events.SkippedItem) bool { return !item.Tick.After(through) }
-	ofNewTicks := slices.DeleteFunc(slices.Clone(settled), isOld)
-	settled = append(slices.DeleteFunc(settled, func(item events.SkippedItem) bool { return !isOld(item) }), ofNewTicks...)
+	var ofOldTicks, ofNewTicks []events.SkippedItem
+	for _, item := range settled {
+		if item.Tick.After(through) {
+			ofNewTicks = append(ofNewTicks, item)
+		} else {
+			ofOldTicks = append(ofOldTicks, item)
+		}
+	}
+	copy(settled, slices.Concat(ofOldTicks, ofNewTicks))
+
 	total := max(s.SkippedTotal-unsettled, 0)
 	if total < reported { // the lock item was replaced
 		reported = 0
 	}
-	return Skips{Total: total, New: total - reported, Items: settled[max(len(settled)-(total-reported), 0):]}
+	unreported := total - reported
+	listed := min(unreported, len(settled))
+	return Skips{Total: total, New: unreported, Items: settled[len(settled)-listed:]}
+}
+
+// mayAddItems reports whether a forced rerun or a run without a tick can still skip items of a tick.
+func mayAddItems(s control.State, tick time.Time) bool {
+	running := s.Run != nil && s.Run.Tick.Equal(tick)
+	rerunUnfinished := s.Rerun != nil && !s.Rerun.Done && s.Rerun.Tick.Equal(tick)
+	return running || rerunUnfinished
 }
 
 // Item is the item at which a loop's latest run failed or crashed. The item may not be the cause.
@@ -83,14 +96,19 @@ func (i Item) SkipFlags() []string {
 // has already asked to skip them.
 func FailedItems(s control.State, now time.Time) (items []Item) {
 	add := func(lock control.State, cursor string, item Item) {
-		if at, _ := itemloop.Parse(cursor); at.Next != "" && !at.SkipNext && failedAt(lock, at.Next, now) {
+		at, _ := itemloop.Parse(cursor) // another kind of cursor names no item
+		namesItem := at.Next != "" && !at.SkipNext
+		if namesItem && failedAt(lock, at.Next, now) {
 			item.Key = at.Next
 			items = append(items, item)
 		}
 	}
 	for _, u := range awaited(s, now) {
-		if l := u.State; l.CursorTick.After(s.Tick) && (u.Failing || failedIn(l, l.CursorTick, now)) {
-			add(l, l.Cursor, Item{Partition: u.Partition})
+		lock := u.State
+		unfinished := lock.CursorTick.After(s.Tick)
+		failed := u.Failing || failedIn(lock, lock.CursorTick, now)
+		if unfinished && failed {
+			add(lock, lock.Cursor, Item{Partition: u.Partition})
 		}
 	}
 	if r := s.Rerun; r != nil && !r.Done && failedIn(s, r.Tick, now) {
@@ -104,10 +122,12 @@ func FailedItems(s control.State, now time.Time) (items []Item) {
 // A run that crashed has recorded no error.
 func failedAt(s control.State, key string, now time.Time) bool {
 	r := s.Prev
-	if s.Held() && r != nil && r.Err != "" && Holder(s, now) == phase.Live { // the next attempt has started
+	retrying := s.Held() && r != nil && r.Err != "" && Holder(s, now) == phase.Live
+	if retrying {
 		return itemloop.Blames(r.Err, key)
 	}
-	return s.Held() || r == nil || r.Ended.IsZero() || singleton.Outcome(r.Outcome) == Released || itemloop.Blames(r.Err, key)
+	errorUnknown := s.Held() || r == nil || r.Ended.IsZero() || singleton.Outcome(r.Outcome) == Released
+	return errorUnknown || itemloop.Blames(r.Err, key)
 }
 
 // RetryFlags returns the flags of the run command that retries a tick's skipped items.
@@ -138,7 +158,8 @@ func waits(s control.State, now time.Time) bool { return !s.Held() && now.Before
 // partition. It returns zero if nothing waits.
 func WaitUntil(s control.State, now time.Time) (end time.Time) {
 	for _, u := range awaited(s, now) {
-		if waits(u.State, now) && (end.IsZero() || u.State.WaitUntil.Before(end)) {
+		earliest := end.IsZero() || u.State.WaitUntil.Before(end)
+		if waits(u.State, now) && earliest {
 			end = u.State.WaitUntil
 		}
 	}

@@ -25,23 +25,29 @@ type Job = catalog.Job
 // count as missed.
 func Watched(j Job, stored history.Watched, lock control.State, now time.Time) history.Watched {
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
-	w, entry := stored, j.Entry()
+	w := stored
+	entry := j.Entry()
 	rescheduled := w.Rhythm != entry.Fingerprint() && w.Rhythm != overdue.Disabled && !entry.Disabled
 	switch {
 	case !tracksMissed(j):
 		w.Tracked = time.Time{}
-	case settingsUnknown(j):
+	case settingsUnknown(j): // Tracked stays as it is
 	case w.Tracked.IsZero() || rescheduled:
 		w.Tracked = now
 	}
 	if w.Rhythm != entry.Fingerprint() {
-		w.Rhythm, w.Changed, w.Since, w.Rests = entry.Fingerprint(), now, now, lock.Rests
+		w.Rhythm = entry.Fingerprint()
+		w.Changed = now
+		w.Since = now
+		w.Rests = lock.Rests
 	}
 	if p := lock.Paused; p != nil && !lock.Rests && p.Until.After(w.Since) { // the pause expired
-		w.Rests, w.Since = false, p.Until
+		w.Rests = false
+		w.Since = p.Until
 	}
-	if w.Rests != lock.Rests {
-		w.Rests, w.Since = lock.Rests, now
+	if w.Rests != lock.Rests { // a pause has begun or ended
+		w.Rests = lock.Rests
+		w.Since = now
 	}
 	return w
 }

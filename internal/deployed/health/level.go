@@ -22,7 +22,20 @@ const (
 
 // String returns the word that `solotick status` and the web UI show.
 func (l Level) String() string {
-	return [...]string{"unknown", "blocked", "overdue", "failing", "disabled", "missed", "incomplete", "retrying", "stopped", "paused", "off", "healthy"}[l]
+	return [...]string{
+		0:          "unknown",
+		Blocked:    "blocked",
+		Overdue:    "overdue",
+		Failing:    "failing",
+		Disabled:   "disabled",
+		Missed:     "missed",
+		Incomplete: "incomplete",
+		Retrying:   "retrying",
+		Stopped:    "stopped",
+		Paused:     "paused",
+		Off:        "off",
+		Healthy:    "healthy",
+	}[l]
 }
 
 // Unhealthy reports whether the job needs an operator's attention.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -70,6 +69,7 @@ func (e Entry) only(tick time.Time) Entry {
 	return e
 }
 
+// bounded returns a list that shows the first [MaxEntries] entries. It is incomplete if there are more.
 func bounded(entries []Entry, incomplete bool) List {
 	n := min(len(entries), MaxEntries)
 	return List{Entries: entries[:n:n], omitted: entries[n:], Incomplete: incomplete || n < len(entries)}
@@ -101,7 +101,8 @@ func (r Report) Unfinished() List {
 func (r Report) withCircumstances(e Entry) Entry {
 	e.Closable = r.closable(e.Last)
 	if e.Open && e.Count == 1 && r.ranUnrecorded(e) {
-		e.Ran, e.Remedy = true, Remedy{}
+		e.Ran = true
+		e.Remedy = Remedy{}
 	}
 	if r.Paused && e.Remedy.Action != NoAction {
 		e.Remedy.Needs = append(slices.Clip(e.Remedy.Needs), EndPause)
@@ -112,25 +113,28 @@ func (r Report) withCircumstances(e Entry) Entry {
 // ranUnrecorded reports whether an event shows a completion of the entry's tick that the lock item lacks.
 func (r Report) ranUnrecorded(e Entry) bool {
 	matches := func(tick time.Time) bool { return tick.After(r.Lock.Tick) && e.Includes(tick) }
-	return matches(r.past.completed) || slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return matches(fromMilli(ms)) })
+	inLedger := slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return matches(fromMilli(ms)) })
+	return matches(r.past.completed) || inLedger
 }
 
 // shareRemedies removes each remedy whose work another remedy does. Of two equal remedies, the first stays.
 func shareRemedies(entries []Entry) {
 	for i, e := range entries {
 		for j, other := range entries {
-			if other.does(e) && (j < i || !e.does(other)) && j != i {
+			otherWins := j < i || !e.does(other)
+			if j != i && other.does(e) && otherWins {
 				entries[i].Remedy = Remedy{}
 			}
 		}
 	}
 }
 
-// unfinishedEntry returns the entry for the job's current problem, unless another entry has its tick.
+// unfinishedEntry returns the entry for the job's current problem, unless another entry is open or has
+// its tick.
 func (r Report) unfinishedEntry(others []Entry) (_ Entry, found bool) {
 	at, tick := r.Onset(r.at)
-	hasRun := r.Failure != "" && r.Failure != r.job.Problem
-	if r.Overdue.IsZero() && !hasRun {
+	runFailed := r.Failure != "" && r.Failure != r.job.Problem
+	if r.Overdue.IsZero() && !runFailed {
 		return Entry{}, false
 	}
 	if r.job.Tickless {
@@ -147,16 +151,18 @@ func (r Report) unfinishedEntry(others []Entry) (_ Entry, found bool) {
 	return e, true
 }
 
+// unfinishedRemedy returns how to complete the tick that makes the job failing or overdue.
 func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	s := r.Lock
-	remedy := Remedy{Action: RunTick, First: tick, Last: tick}
+	remedy := Remedy{First: tick, Last: tick}
 	switch {
 	case r.Waiting != nil, Continues(s, r.at):
 		return Remedy{}
 	case s.Chain != nil:
 		remedy.Action = ResumeTick
 	case tick.IsZero() || tick.After(s.Tick):
-	case s.Rerun != nil && s.Rerun.Tick.Equal(tick) && itemloop.IsRetry(s.Rerun.ID):
+		remedy.Action = RunTick
+	case retried(s, tick):
 		remedy.Action = RetrySkipped
 	default:
 		remedy = forceTick(tick)
@@ -178,7 +184,8 @@ func (r Report) missedEntries() (entries []Entry) {
 		e.Remedy = m.remedy()
 		// Without force, the command does nothing if Lambda's retry or another operator was faster. An
 		// older tick needs force, because a newer one can complete first.
-		if e.Open && m.Count == 1 && i == len(r.missedRanges)-1 {
+		newest := i == len(r.missedRanges)-1
+		if e.Open && m.Count == 1 && newest {
 			e.Remedy.Action = RunTick
 			if tick := LastRun(r.Lock).Tick; m.Includes(tick) {
 				e.Remedy.First, e.Remedy.Last = tick, tick
@@ -196,7 +203,8 @@ func (r Report) workLeftEntries() (entries []Entry) {
 			e.First = r.firstDue(u.Since, u.Tick)
 		}
 		if u.Skipped && u.Cursor == "" { // a later skip has displaced this gap from its attribute
-			e.Kind, e.Count = KindGap, 0
+			e.Kind = KindGap
+			e.Count = 0
 			e.First = r.firstDue(u.Since, u.Tick)
 		}
 		entries = append(entries, e)
@@ -212,7 +220,8 @@ func workLeftEntry(u control.Undone) Entry {
 		e.Level = Healthy
 	}
 	if u.Cursor == "" { // the entry has absorbed older ones, and a backfill may have shortened it
-		e.Remedy.Action, e.Remedy.First = ForceRange, time.Time{}
+		e.Remedy.Action = ForceRange
+		e.Remedy.First = time.Time{}
 		if !u.Since.IsZero() {
 			e.Remedy.First = u.Since.Truncate(time.Second).Add(time.Second)
 		}
@@ -226,8 +235,8 @@ func (r Report) firstDue(since, last time.Time) time.Time {
 	if r.times == nil || !hasStart(since) {
 		return last
 	}
-	after := since.Add(time.Second)
-	if due := r.times.Schedule.From(since).Next(after); !due.IsZero() && last.Sub(due) >= time.Minute {
+	due := r.times.Schedule.From(since).Next(since.Add(time.Second))
+	if !due.IsZero() && last.Sub(due) >= time.Minute { // otherwise last is that due time's own tick
 		return due
 	}
 	return last

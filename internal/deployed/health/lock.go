@@ -19,7 +19,8 @@ const Released singleton.Outcome = "released"
 // with the local clock, which can differ from AWS's clock. Lock also drops the Chain of a job that
 // no longer sets FinishWithin, because the observer will not continue that tick.
 func Lock(j Job, s control.State, now time.Time) control.State {
-	if j.Origin != catalog.Table && j.Spec.FinishWithin == 0 && len(s.Partitions) == 0 {
+	notLong := j.Origin != catalog.Table && j.Spec.FinishWithin == 0 // a table alone does not show the settings
+	if notLong && len(s.Partitions) == 0 {
 		s.Chain = nil
 	}
 	if s.Paused != nil && !s.Paused.Until.IsZero() {
@@ -28,7 +29,7 @@ func Lock(j Job, s control.State, now time.Time) control.State {
 	s.Partitions = slices.Clone(s.Partitions)
 	for i, p := range s.Partitions {
 		switch {
-		case !p.State.Held():
+		case !p.State.Held(): // its status does not depend on a clock
 		case Holder(p.State, now) == phase.Live:
 			s.Partitions[i].Status = control.PartitionRunning
 		case p.State.Tick.Before(s.CursorTick):
@@ -62,7 +63,8 @@ func Failed(s control.State, now time.Time) bool {
 		return Holder(s, now) == phase.Dead
 	}
 	r := LastRun(s)
-	return r.Tick.After(s.Tick) && (singleton.Outcome(r.Outcome).Err() || singleton.Outcome(r.Outcome) == Released)
+	outcome := singleton.Outcome(r.Outcome)
+	return r.Tick.After(s.Tick) && (outcome.Err() || outcome == Released)
 }
 
 // Unit is the job's own lock or the lock of one partition.
@@ -73,38 +75,52 @@ type Unit struct {
 	Attempts  int  // attempts since the last progress, including one in flight
 	Failing   bool // see [phase.Lock.Failing]
 
-	next    time.Time
-	resumes bool
+	next    time.Time // the earliest time of the next attempt
+	resumes bool      // the observer will make that attempt
 }
 
 // Stuck reports whether the unit needs a retry: its latest run failed, or it was invoked
 // repeatedly and no run has started.
 func (u Unit) Stuck(now time.Time) bool {
-	return u.Phase != phase.Done && (Failed(u.State, now) || !u.State.Held() && u.Attempts > 1)
+	neverStarts := !u.State.Held() && u.Attempts > 1
+	return u.Phase != phase.Done && (Failed(u.State, now) || neverStarts)
 }
 
 // units returns the job's own lock and the locks of its partitions.
 func units(s control.State, now time.Time) (own Unit, partitions []Unit) {
 	c := cmp.Or(s.Chain, &control.Chain{})
 	tick := phase.Tick{Unfinished: s.Chain != nil, Paused: s.Rests, Stopped: c.StoppedBy != "", Deadline: c.Deadline}
-	unit := func(s control.State, l phase.Lock) Unit {
-		l.Held, l.Renewed, l.Lease = s.Held(), s.Renewed, s.Lease
-		if waits(s, now) { // the handler works again, even if earlier attempts failed
-			l.Attempts = 0
-		}
-		u := Unit{State: s, Phase: phase.Of(tick, l, now), Attempts: l.Attempts, Failing: l.Failing(now), next: l.NextAttempt}
-		l.Held = false
-		u.resumes = phase.Of(tick, l, later(now, l.NextAttempt)) == phase.Ready
-		return u
-	}
 	for _, p := range s.Partitions {
-		completed := p.Status == control.PartitionDone || p.State.Held() && !p.State.Tick.Before(s.CursorTick)
-		u := unit(p.State, phase.Lock{Completed: completed, Attempts: p.Attempts, PeriodAttempts: p.PeriodAttempts, NextAttempt: p.NextAttempt})
+		completedButHeld := p.State.Held() && !p.State.Tick.Before(s.CursorTick)
+		progress := phase.Lock{
+			Completed:      p.Status == control.PartitionDone || completedButHeld,
+			Attempts:       p.Attempts,
+			PeriodAttempts: p.PeriodAttempts,
+			NextAttempt:    p.NextAttempt,
+		}
+		u := newUnit(tick, p.State, progress, now)
 		u.Partition = &p
 		partitions = append(partitions, u)
 	}
 	excuseQueued(partitions, now)
-	return unit(s, phase.Lock{Attempts: c.Attempts, PeriodAttempts: c.PeriodAttempts, NextAttempt: c.NextAttempt}), partitions
+	progress := phase.Lock{Attempts: c.Attempts, PeriodAttempts: c.PeriodAttempts, NextAttempt: c.NextAttempt}
+	return newUnit(tick, s, progress, now), partitions
+}
+
+// newUnit returns the unit of a lock. The argument l has its attempts, and s has its holder.
+func newUnit(tick phase.Tick, s control.State, l phase.Lock, now time.Time) Unit {
+	l.Held = s.Held()
+	l.Renewed = s.Renewed
+	l.Lease = s.Lease
+	if waits(s, now) { // the handler works again, even if earlier attempts failed
+		l.Attempts = 0
+	}
+	u := Unit{State: s, Phase: phase.Of(tick, l, now), Attempts: l.Attempts, Failing: l.Failing(now), next: l.NextAttempt}
+
+	afterRun := l
+	afterRun.Held = false
+	u.resumes = phase.Of(tick, afterRun, later(now, l.NextAttempt)) == phase.Ready
+	return u
 }
 
 // throttleDelay is the longest time that Lambda waits before it retries a throttled event.
@@ -113,14 +129,18 @@ const throttleDelay = 5 * time.Minute
 // excuseQueued clears Failing for partitions without a failed run while a partition is
 // running. The function can start, so their invocations are probably waiting for concurrency.
 func excuseQueued(partitions []Unit, now time.Time) {
-	if !slices.ContainsFunc(partitions, func(u Unit) bool {
-		return u.Phase == phase.Running || (now.Sub(LastRun(u.State).Ended) < throttleDelay && !Failed(u.State, now))
-	}) {
+	provesStart := func(u Unit) bool {
+		justSucceeded := now.Sub(LastRun(u.State).Ended) < throttleDelay && !Failed(u.State, now)
+		return u.Phase == phase.Running || justSucceeded
+	}
+	if !slices.ContainsFunc(partitions, provesStart) {
 		return
 	}
 	for i, u := range partitions {
 		prev := u.State.Prev
-		if attempted := prev != nil && prev.Tick.After(u.State.Tick); !Failed(u.State, now) && (!attempted || prev.Outcome == string(singleton.Continued)) {
+		attempted := prev != nil && prev.Tick.After(u.State.Tick)
+		onlyWaits := !attempted || prev.Outcome == string(singleton.Continued)
+		if !Failed(u.State, now) && onlyWaits {
 			partitions[i].Failing = false
 		}
 	}
@@ -130,13 +150,15 @@ func excuseQueued(partitions []Unit, now time.Time) {
 // own lock.
 func awaited(s control.State, now time.Time) []Unit {
 	own, partitions := units(s, now)
-	if partitions = slices.DeleteFunc(partitions, func(u Unit) bool { return u.Phase == phase.Done }); len(partitions) > 0 {
-		return partitions
+	unfinished := slices.DeleteFunc(partitions, func(u Unit) bool { return u.Phase == phase.Done })
+	if len(unfinished) > 0 {
+		return unfinished
 	}
 	return []Unit{own}
 }
 
-// Worst returns the unit that best explains why a tick is unfinished.
+// Worst returns the unit that best explains why a tick is unfinished: a failing unit, or else one whose
+// latest run failed. Among equals, it returns the first with the most attempts.
 func Worst(s control.State, now time.Time) Unit {
 	rank := func(u Unit) int {
 		switch {
@@ -180,11 +202,14 @@ func Resumes(s control.State, now time.Time) bool {
 // partitions. It returns now if a retry can start immediately, and zero if no retry is pending.
 func NextAttempt(s control.State, now time.Time) (next time.Time) {
 	for _, u := range awaited(s, now) {
+		if !u.Stuck(now) || !u.resumes {
+			continue
+		}
+		earliest := next.IsZero() || u.next.Before(next)
 		switch {
-		case !u.Stuck(now) || !u.resumes:
 		case u.Phase == phase.Ready:
 			return now
-		case u.Phase == phase.Delayed && (next.IsZero() || u.next.Before(next)):
+		case u.Phase == phase.Delayed && earliest:
 			next = u.next
 		}
 	}

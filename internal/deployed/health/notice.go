@@ -59,16 +59,21 @@ func (e Entry) Notice() Notice {
 // lock item does not store the cause. Notice.At is set if the limit matches the last completed tick,
 // and otherwise the gap may also be an operator's.
 func (r Report) Dropped() (_ Notice, found bool) {
-	s, limit := r.Lock, r.job.Spec.CatchUp
+	s := r.Lock
 	g := s.Gap
-	if r.job.Spec.After == "" || limit <= 0 || g == nil || g.From.IsZero() || !g.From.Before(s.Tick.Add(-limit-time.Second)) {
+	limit := r.job.Spec.CatchUp
+	if r.job.Spec.After == "" || limit <= 0 || g == nil || g.From.IsZero() {
+		return Notice{}, false
+	}
+	cutoff := s.Tick.Add(-limit) // the last run covered no earlier time
+	if !g.From.Before(cutoff.Add(-time.Second)) {
 		return Notice{}, false
 	}
 	ran := s.Prev != nil && s.Prev.Tick.Equal(s.Tick) && s.Prev.Outcome == string(singleton.Completed)
 	if !ran && !g.To.Before(s.Tick) { // an operator has skipped the tick
 		return Notice{}, false
 	}
-	if slices.ContainsFunc(s.Undone, func(u control.Undone) bool { return u.Tick.Sub(g.To).Abs() < time.Second }) { // see [KindWorkLeft]
+	if leftWorkAt(s, g.To) { // see [KindWorkLeft]
 		return Notice{}, false
 	}
 	n := Notice{
@@ -76,8 +81,9 @@ func (r Report) Dropped() (_ Notice, found bool) {
 		Advice: "Raise or remove CatchUp, so that it covers the upstream jobs' longest interval or outage. This run covers the missing time:",
 	}
 	cause := "or a tick was skipped"
-	if ran && !g.To.Before(s.Tick.Add(-limit)) {
-		n.At, cause = s.Prev.Ended, "so upstream data was dropped"
+	if ran && !g.To.Before(cutoff) {
+		n.At = s.Prev.Ended
+		cause = "so upstream data was dropped"
 	}
 	n.Text = fmt.Sprintf("no run covered the time from %s to %s: it was older than the job's CatchUp of %s, %s", formatTime(g.From), formatTime(g.To), limit, cause)
 	return n, true
@@ -85,8 +91,10 @@ func (r Report) Dropped() (_ Notice, found bool) {
 
 // EndsInGap reports whether the last completed tick was skipped, or completed with work left.
 func EndsInGap(s control.State) bool {
+	skipped := s.Gap != nil && !s.Gap.To.Before(s.Tick)
 	n := len(s.Undone)
-	return (s.Gap != nil && !s.Gap.To.Before(s.Tick)) || (n > 0 && s.Undone[n-1].Tick.Equal(s.Tick))
+	leftWork := n > 0 && s.Undone[n-1].Tick.Equal(s.Tick)
+	return skipped || leftWork
 }
 
 // LoopState describes a cursor that marks the end of a loop. It returns "" for any other cursor.

@@ -23,11 +23,13 @@ func Obstacle(j Job, s control.State, watched history.Watched) string {
 	return watched.Obstacle
 }
 
+// withObstacle makes an obstacle the job's Failure, and the Cause of an overdue tick.
 func (r Report) withObstacle(watched history.Watched) Report {
 	if r.job.Problem == "" && !r.Lock.Rests {
 		r.Obstacle = Obstacle(r.job, r.Lock, watched)
 	}
-	if r.Failure = cmp.Or(r.Obstacle, r.Failure); !r.Overdue.IsZero() {
+	r.Failure = cmp.Or(r.Obstacle, r.Failure)
+	if !r.Overdue.IsZero() {
 		r.Cause = cmp.Or(r.Obstacle, r.Cause)
 	}
 	return r
@@ -37,5 +39,6 @@ func (r Report) withObstacle(watched history.Watched) Report {
 // Discovery cannot tell a deployment from a manual change.
 func TurnedOff(j Job, watched history.Watched) bool {
 	wasOn := watched.Rhythm != "" && watched.Rhythm != overdue.Disabled
-	return j.Disabled && !j.OutsideDates && (wasOn || watched.Trigger != "")
+	knownOff := watched.Trigger != "" // an earlier check has recorded the change
+	return j.Disabled && !j.OutsideDates && (wasOn || knownOff)
 }

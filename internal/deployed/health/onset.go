@@ -12,8 +12,10 @@ import (
 func (r Report) Onset(now time.Time) (at, tick time.Time) {
 	s := r.Lock
 	if s.Chain == nil {
-		if run := r.failingRun(); r.Failure != "" {
-			at, tick = run.Started, run.Tick
+		if r.Failure != "" {
+			run := r.failingRun()
+			at = run.Started
+			tick = run.Tick
 		}
 		return later(at, r.Overdue), later(tick, r.Overdue)
 	}

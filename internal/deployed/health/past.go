@@ -26,20 +26,24 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 	r.past = pastRuns{}
 	for _, run := range endedRuns(entries) {
 		completed := run.Outcome == string(singleton.Completed)
-		if completed && run.Forced {
+		if completed && run.Forced { // a rerun replaces what earlier runs left
 			r.past = pastRuns{}
 		}
 		if ignored, found := ignoredIn(run); found {
 			r.past.ignored = &ignored
 		}
 		if completed {
-			r.past.completed, r.past.at = cmp.Or(run.RunsTick, run.Tick), run.At
+			r.past.completed = cmp.Or(run.RunsTick, run.Tick)
+			r.past.at = run.At
 			r.past.skipped = itemsOf(run.Skipped, r.past.completed)
 		}
 	}
 	// The history can lag behind a rerun, whose result the lock item already has.
-	if i := r.past.ignored; i != nil && (i.Tick.After(r.Lock.Tick) || rerunCompleted(r.Lock, i.Tick, r.past.at)) {
-		r.past.ignored = nil
+	if i := r.past.ignored; i != nil {
+		unfinished := i.Tick.After(r.Lock.Tick)
+		if unfinished || rerunCompleted(r.Lock, i.Tick, r.past.at) {
+			r.past.ignored = nil
+		}
 	}
 	if items := r.past.skipped; len(items) > 0 && rerunCompleted(r.Lock, items[0].Tick, r.past.at) {
 		r.past.skipped = nil
@@ -106,7 +110,8 @@ func (r Report) overdueAfter(since time.Time) Report {
 	if late.Equal(r.Overdue) {
 		return r
 	}
-	r.Overdue, r.Cause = late, ""
+	r.Overdue = late
+	r.Cause = ""
 	if !late.IsZero() {
 		r.Cause = cmp.Or(r.job.Problem, cause(r, r.at))
 	}

@@ -24,10 +24,10 @@ func MoveProgress(name string, renamed, old control.State, now time.Time) (text 
 	text = fmt.Sprintf("If %s replaces the job with the lock %s, ", name, old.Job)
 	lacks := "that job's progress up to tick " + formatTime(old.Tick)
 	onOld := func(text, verb string, flags ...string) {
-		steps = append(steps, Step{text, append([]string{verb, old.Job, "--table", old.Table, "--reason", "rename"}, flags...)})
+		steps = append(steps, Step{Text: text, Args: append([]string{verb, old.Job, "--table", old.Table, "--reason", "rename"}, flags...)})
 	}
 	onNew := func(text, verb string, flags ...string) {
-		steps = append(steps, Step{text, append([]string{verb, name}, flags...)})
+		steps = append(steps, Step{Text: text, Args: append([]string{verb, name}, flags...)})
 	}
 	started := renamed.Held() || renamed.Cursor != "" || len(renamed.Partitions) > 0
 	switch {
@@ -50,7 +50,8 @@ func MoveProgress(name string, renamed, old control.State, now time.Time) (text 
 	if len(renamed.Partitions) > 0 { // a partitioned tick cannot change its interval
 		onNew("Skip its first tick:", "progress", "--skip", "--reason", "rename")
 		onNew("Resume it:", "resume")
-		onNew("Run the ticks that the old job did not complete:", "run", "--from", exactTime(old.Tick.Truncate(time.Second).Add(time.Second)), "--to", exactTime(renamed.CursorTick), "--force")
+		afterOld := old.Tick.Truncate(time.Second).Add(time.Second)
+		onNew("Run the ticks that the old job did not complete:", "run", "--from", exactTime(afterOld), "--to", exactTime(renamed.CursorTick), "--force")
 		return text, steps
 	}
 	if renamed.Cursor != "" || renamed.Held() {

@@ -25,7 +25,8 @@ func (r Report) PendingRetry(now time.Time) (tick time.Time, pending bool) {
 	case r.times == nil: // without a schedule, the previous tick is unknown
 		return time.Time{}, false
 	}
-	return run.Tick, r.followsDone(run.Tick) && now.Before(run.Tick.Add(r.job.Takes))
+	withinGrace := now.Before(run.Tick.Add(r.job.Takes))
+	return run.Tick, r.followsDone(run.Tick) && withinGrace
 }
 
 // retriedRun returns the failed run if its retry may be due or running, and nil otherwise.
@@ -36,8 +37,9 @@ func (r Report) retriedRun(now time.Time) *control.Record {
 	if !lambdaRetries || run.Started.IsZero() {
 		return nil
 	}
-	due := now.Sub(later(run.Ended, s.Renewed)) < retryDelay
-	if due || Holder(s, now) == phase.Live {
+	lastActive := later(run.Ended, s.Renewed)
+	mayBeRetried := now.Sub(lastActive) < retryDelay
+	if mayBeRetried || Holder(s, now) == phase.Live {
 		return run
 	}
 	return nil

@@ -27,34 +27,48 @@ type overflow struct {
 	Count int   `json:"count"`
 }
 
-// skipEntries returns the entries for skipped items. Ticks that skipped the same keys share an entry,
-// unless one of the other entries includes them.
+// skipEntries returns the entries for skipped items. Ticks that skipped the same keys share an entry, which
+// has the remedy of the newest tick. A tick stays separate if a retry is not its remedy, or if one of the
+// other entries includes it.
 func (r Report) skipEntries(others []Entry) (entries []Entry) {
 	groups := map[string]int{} // the index of an entry, by its keys
 	for _, e := range r.skipsByTick() {
 		if r.Closures.hide(e) {
 			continue
 		}
-		var keys []string
-		for _, item := range e.Items {
-			keys = append(keys, item.Key)
-		}
-		slices.Sort(keys)
-		group := strings.Join(keys, "\x00")
-		alone := e.Remedy.Action != RetrySkipped || slices.ContainsFunc(others, func(other Entry) bool { return other.Includes(e.Last) })
-		if i, found := groups[group]; found && !alone {
-			e.First, e.Count = entries[i].First, entries[i].Count+1
-			e.Items = slices.Concat(entries[i].Items, e.Items)
-			e.Level = min(e.Level, entries[i].Level)
-			entries[i] = e
+		inOtherEntry := slices.ContainsFunc(others, func(other Entry) bool { return other.Includes(e.Last) })
+		if e.Remedy.Action != RetrySkipped || inOtherEntry {
+			entries = append(entries, e)
 			continue
 		}
-		if !alone {
-			groups[group] = len(entries)
+		keys := joinedKeys(e.Items)
+		if i, found := groups[keys]; found {
+			entries[i] = e.groupedWith(entries[i])
+		} else {
+			groups[keys] = len(entries)
+			entries = append(entries, e)
 		}
-		entries = append(entries, e)
 	}
 	return entries
+}
+
+// joinedKeys returns a string that is equal for equal sets of keys.
+func joinedKeys(items []events.SkippedItem) string {
+	var keys []string
+	for _, item := range items {
+		keys = append(keys, item.Key)
+	}
+	slices.Sort(keys)
+	return strings.Join(keys, "\x00")
+}
+
+// groupedWith extends the entry of one tick's skipped items with the entry of earlier ticks.
+func (e Entry) groupedWith(earlier Entry) Entry {
+	e.First = earlier.First
+	e.Count = earlier.Count + 1
+	e.Items = slices.Concat(earlier.Items, e.Items)
+	e.Level = min(e.Level, earlier.Level)
+	return e
 }
 
 // skipsByTick returns an entry for each tick that has skipped items, oldest first.
@@ -62,7 +76,8 @@ func (r Report) skipsByTick() []Entry {
 	byTick := map[int64]Entry{}
 	for _, item := range Skipped(r.Lock) {
 		e := byTick[item.Tick.UnixMilli()]
-		e.Last, e.Level = item.Tick, Incomplete
+		e.Last = item.Tick
+		e.Level = Incomplete
 		e.Items = append(e.Items, item)
 		byTick[item.Tick.UnixMilli()] = e
 	}
@@ -72,9 +87,12 @@ func (r Report) skipsByTick() []Entry {
 		}
 	}
 	for _, o := range r.ledger.Overflows {
-		if e := byTick[o.Tick]; o.applies(r.Lock, r.at) {
-			e.Last, e.At = fromMilli(o.Tick), fromMilli(o.At)
-			e.Level, e.Unrecorded = Incomplete, o.Count
+		if o.applies(r.Lock, r.at) {
+			e := byTick[o.Tick]
+			e.Last = fromMilli(o.Tick)
+			e.At = fromMilli(o.At)
+			e.Level = Incomplete
+			e.Unrecorded = o.Count
 			byTick[o.Tick] = e
 		}
 	}
@@ -88,7 +106,8 @@ func (r Report) skipsByTick() []Entry {
 // completeSkips completes an entry that has only its tick and its evidence.
 func (r Report) completeSkips(e Entry) Entry {
 	e.Kind = KindSkippedItems
-	e.First, e.Count = e.Last, 1
+	e.First = e.Last
+	e.Count = 1
 	e.Open = e.Last.After(r.Lock.Tick)
 	if run := LastRun(r.Lock); run.Tick.Equal(e.Last) {
 		e.At = later(e.At, run.Started)
@@ -107,7 +126,11 @@ func (r Report) completeSkips(e Entry) Entry {
 // skipsDisplaced reports whether newer skipped items may have pushed those of another tick off the lock item.
 func skipsDisplaced(s control.State, entries []Entry) bool {
 	full := len(s.Skipped) >= events.MaxSkipped && s.SkippedTotal > len(s.Skipped)
-	if !full || s.Skipped[0].Tick.Equal(s.Skipped[len(s.Skipped)-1].Tick) { // the ledger counts the overflow of one tick
+	if !full {
+		return false
+	}
+	oldest, newest := s.Skipped[0], s.Skipped[len(s.Skipped)-1]
+	if oldest.Tick.Equal(newest.Tick) { // the ledger counts the overflow of one tick
 		return false
 	}
 	return slices.ContainsFunc(entries, func(e Entry) bool { return e.Kind == KindSkippedItems })
@@ -121,7 +144,9 @@ func (l *ledger) recordDisplacement(s control.State, completed, now time.Time) {
 	}
 	oldest := fromMilli(l.OldestSkip)
 	gone := !oldest.IsZero() && len(itemsOf(s.Skipped, oldest)) == 0
-	if gone && len(s.Skipped) >= events.MaxSkipped && !sameMinute(oldest, completed) {
+	full := len(s.Skipped) >= events.MaxSkipped
+	handledByThisRun := sameMinute(oldest, completed)
+	if gone && full && !handledByThisRun {
 		l.dropUntil(now.Add(skipsLifetime))
 	}
 	l.OldestSkip = 0
@@ -133,17 +158,21 @@ func (l *ledger) recordDisplacement(s control.State, completed, now time.Time) {
 // applies reports whether the items are still unhandled, and have not expired.
 func (o overflow) applies(s control.State, now time.Time) bool {
 	tick, at := fromMilli(o.Tick), fromMilli(o.At)
-	if o.Count == 0 || (rerunCompleted(s, tick, at) && !retried(s, tick)) {
+	wholeTickRerun := rerunCompleted(s, tick, at) && !retried(s, tick)
+	if o.Count == 0 || wholeTickRerun {
 		return false
 	}
-	return now.Sub(at) < skipsLifetime || s.Tick.Equal(tick) || len(itemsOf(s.Skipped, tick)) > 0
+	recent := now.Sub(at) < skipsLifetime
+	stillOnLock := len(itemsOf(s.Skipped, tick)) > 0
+	return recent || s.Tick.Equal(tick) || stillOnLock
 }
 
 // rerunCompleted reports whether the job's last run started after a time and completed a tick. The
 // observer may not have received that run's event yet.
 func rerunCompleted(s control.State, tick, after time.Time) bool {
 	run := s.Prev
-	return run != nil && run.Outcome == string(singleton.Completed) && run.Tick.Sub(tick).Abs() < time.Second && run.Started.After(after)
+	completed := run != nil && run.Outcome == string(singleton.Completed)
+	return completed && sameSecond(run.Tick, tick) && run.Started.After(after)
 }
 
 // retried reports whether the latest rerun of a tick handled only skipped items.
@@ -156,17 +185,19 @@ func retried(s control.State, tick time.Time) bool {
 func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Records) {
 	o := overflow{Tick: tick.UnixMilli(), At: run.At.UnixMilli()}
 	i := slices.IndexFunc(l.Overflows, func(old overflow) bool { return old.Tick == o.Tick })
+	known := i >= 0
 	switch {
-	case i >= 0 && l.Overflows[i].At >= o.At:
+	case known && l.Overflows[i].At >= o.At: // the event is a duplicate, or late
 		return
-	case i >= 0 && retried(records.Lock, tick):
+	case known && retried(records.Lock, tick): // a retry does not handle the unrecorded items
 		o.Count = l.Overflows[i].Count
 	case len(run.Skipped) >= events.MaxSkipped:
 		o.Count = max(countSkips(run, records.History)-len(run.Skipped), 0)
 	}
-	if i >= 0 {
+	rerunSkipped := run.Forced && len(run.Skipped) > 0
+	if known {
 		l.Overflows[i] = o
-	} else if o.Count > 0 || (run.Forced && len(run.Skipped) > 0) {
+	} else if o.Count > 0 || rerunSkipped {
 		l.Overflows = append(l.Overflows, o)
 	}
 }
@@ -185,13 +216,13 @@ func (l *ledger) skippedAgain(tick time.Time) time.Time {
 func countSkips(last events.RunEnded, entries []history.Entry) int {
 	count := last.Counts["items_skipped"]
 	for _, run := range slices.Backward(endedRuns(entries)) {
-		switch {
-		case run.RunID == last.RunID || run.At.After(last.At):
-		case run.Outcome == string(singleton.Completed):
-			return int(count)
-		default:
-			count += run.Counts["items_skipped"]
+		if run.RunID == last.RunID || run.At.After(last.At) {
+			continue
 		}
+		if run.Outcome == string(singleton.Completed) { // it ended an earlier pass over the tick
+			break
+		}
+		count += run.Counts["items_skipped"]
 	}
 	return int(count)
 }

@@ -41,14 +41,16 @@ func (e Entry) Steps(job string) (steps []Step) {
 		steps = append(steps, Step{Text: text, Args: append([]string{verb, job}, flags...)})
 	}
 	switch e.Remedy.Action {
-	case NoAction:
+	case NoAction: // only a closure may follow
 	case ResumeTick:
 		add(e.Advice(), "resume", nil)
 	default:
 		add(e.Advice(), "run", e.Remedy.Flags())
 	}
+	if !e.Closable {
+		return steps
+	}
 	switch {
-	case !e.Closable:
 	case e.Ran:
 		add("Its handler has completed, so do not run it again. The next tick ends this report, or you can close it:", "progress", e.CloseFlags())
 	case e.ticksUnknown:

@@ -19,7 +19,14 @@ const CheckLogFirst = "A tick without a recorded run may have run without the lo
 
 // String returns the kind's label.
 func (k Kind) String() string {
-	return [kindCount]string{"unfinished", "missed", "work left", "not covered", "ignored error", "skipped items"}[k]
+	return [kindCount]string{
+		KindUnfinished:   "unfinished",
+		KindMissed:       "missed",
+		KindWorkLeft:     "work left",
+		KindGap:          "not covered",
+		KindIgnoredError: "ignored error",
+		KindSkippedItems: "skipped items",
+	}[k]
 }
 
 // Label returns a short name for the entry, such as "work left".
@@ -99,7 +106,7 @@ func (e Entry) skipsText() string {
 	case e.Count > 1:
 		subject = fmt.Sprintf("%d ticks from %s to %s each", e.Count, formatTime(e.First), formatTime(e.Last))
 	}
-	n := len(e.Items) / e.Count
+	n := len(e.Items) / e.Count // each tick skipped the same keys
 	switch {
 	case e.Unrecorded > 0 && n == 0:
 		return fmt.Sprintf("%s skipped %s that only the log names, and that no retry has handled", subject, countItems(e.Unrecorded))

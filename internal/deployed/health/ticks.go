@@ -18,12 +18,15 @@ type missedTick struct {
 	waived  bool // an operator has skipped the tick
 }
 
-// delivers reports whether a scheduled tick is the delivery of m. A manual run can choose any tick up
-// to the next due time, but such a scheduled tick comes from a new schedule. The exception is a rate
-// that an update has restarted, so that m was never delivered.
+func (m missedTick) hasCause() bool { return m.cause != "" }
+
+// delivers reports whether a scheduled tick is the delivery of m. The tick must cover m's due time, and follow
+// it within lateRule, because a later tick comes from a new schedule. That limit does not apply to a rate
+// without a recorded run: an update may have restarted the rate, so that m was never due.
 func (m missedTick) delivers(tick time.Time) bool {
 	restarted := m.times.every > 0 && m.cause == ""
-	return m.times.covers(tick, m.due) && (restarted || tick.Sub(m.due) < lateRule)
+	punctual := tick.Sub(m.due) < lateRule
+	return m.times.covers(tick, m.due) && (restarted || punctual)
 }
 
 // A tickList is sorted by due time.
@@ -89,19 +92,27 @@ func (l tickList) withoutDelivered(completed time.Time) tickList {
 // ranges joins consecutive due times that have the same cause.
 func (l tickList) ranges() (all []MissedTicks) {
 	for _, m := range l {
-		if n := len(all) - 1; n >= 0 && all[n].continuesWith(m) {
-			all[n].Last = m.due
-			all[n].Count++
-			all[n].passed = later(all[n].passed, m.passed)
-		} else {
-			all = append(all, MissedTicks{First: m.due, Last: m.due, Count: 1, Cause: m.cause, times: m.times, passed: m.passed, blocked: m.blocked, waived: m.waived})
+		if last := len(all) - 1; last >= 0 && all[last].continuesWith(m) {
+			all[last].Last = m.due
+			all[last].Count++
+			all[last].passed = later(all[last].passed, m.passed)
+			continue
 		}
+		all = append(all, MissedTicks{
+			First: m.due, Last: m.due, Count: 1, Cause: m.cause,
+			times: m.times, passed: m.passed, blocked: m.blocked, waived: m.waived,
+		})
 	}
 	return all
 }
 
+// continuesWith reports whether a tick is the next due time of the range, and has the same evidence.
 func (m MissedTicks) continuesWith(next missedTick) bool {
-	alike := m.Cause == next.cause && m.blocked == next.blocked && m.waived == next.waived && m.passed.IsZero() == next.passed.IsZero()
+	sameEvidence := m.Cause == next.cause && m.blocked == next.blocked && m.waived == next.waived
+	bothOpenOrPassed := m.passed.IsZero() == next.passed.IsZero()
 	sameTimes := m.times.fingerprint == next.times.fingerprint && m.times.rule == next.times.rule
-	return alike && sameTimes && m.times.from(m.Last).Next(m.Last).Equal(next.due)
+	if !sameEvidence || !bothOpenOrPassed || !sameTimes {
+		return false
+	}
+	return m.times.from(m.Last).Next(m.Last).Equal(next.due)
 }

@@ -23,11 +23,13 @@ type timetable struct {
 // is disabled or invalid.
 func timetableOf(fingerprint string, rule bool) *timetable {
 	end := strings.LastIndexByte(fingerprint, ')') + 1
-	s, _ := schedule.Parse(fingerprint[:end], strings.TrimSpace(fingerprint[end:]))
+	expression, zone := fingerprint[:end], strings.TrimSpace(fingerprint[end:])
+	s, _ := schedule.Parse(expression, zone)
 	t := &timetable{Schedule: s, fingerprint: fingerprint, rule: rule}
 	t.every, _ = s.Every()
 	if rule && t.every == time.Minute { // the rule fires once in each minute, so it has no phase
-		t.Schedule, t.every = s.From(time.Unix(0, 0)), 0
+		t.Schedule = s.From(time.Unix(0, 0))
+		t.every = 0
 	}
 	return t
 }
@@ -58,8 +60,10 @@ func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
 		return sameMinute(tick, due)
 	}
-	at, next := tick.Add(t.early()), t.from(due).Next(due)
-	return !at.Before(due) && (next.IsZero() || at.Before(next))
+	at := tick.Add(t.early())
+	next := t.from(due).Next(due)
+	beforeNext := next.IsZero() || at.Before(next)
+	return !at.Before(due) && beforeNext
 }
 
 func sameMinute(a, b time.Time) bool { return a.Truncate(time.Minute).Equal(b.Truncate(time.Minute)) }

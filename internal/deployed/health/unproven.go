@@ -10,9 +10,7 @@ import (
 func LastStart(s control.State) time.Time {
 	last := LastRun(s).Started
 	for _, p := range s.Partitions {
-		if started := LastRun(p.State).Started; started.After(last) {
-			last = started
-		}
+		last = later(last, LastRun(p.State).Started)
 	}
 	return last
 }
@@ -32,7 +30,8 @@ func (r Report) withUnproven(now time.Time) Report {
 		return r
 	}
 	missed := r.Undelivered
-	if r.Undelivered = (time.Time{}); j.Problem != "" || s.Rests || len(s.Faults) > 0 {
+	r.Undelivered = time.Time{}
+	if j.Problem != "" || s.Rests || len(s.Faults) > 0 { // these problems explain more
 		return r
 	}
 	noRun := "no run has acquired the lock since the function's last deployment"
@@ -41,10 +40,11 @@ func (r Report) withUnproven(now time.Time) Report {
 	}
 	const suspicion = "its code either takes no lock or fails at startup"
 	const remedy = ": check its log, and that its code calls solotick.Wrap or solotick.Start, or starts the wrapper"
+	failsInTick := s.Chain != nil && r.Failure != ""
 	switch {
-	case s.Chain != nil && r.Failure != "" && Failed(Worst(s, now).State, now): // the earlier code failed
+	case failsInTick && Failed(Worst(s, now).State, now): // the earlier code failed
 		r.Failure += "; " + noRun + ", so the observer invokes it only once; if that starts no run, " + suspicion
-	case s.Chain != nil && r.Failure != "":
+	case failsInTick:
 		r.Failure = noRun + ", so " + suspicion + ", and the observer does not invoke it again until the next tick or `resume`" + remedy
 	case !missed.IsZero() && r.Failure == "":
 		r.Failure = noRun + ", so " + suspicion + ", or tick " + formatTime(missed) + " was not delivered; the observer does not start that tick" + remedy

@@ -50,34 +50,38 @@ func (p *Pipeline) Complete(r Report) Report {
 		return r
 	}
 	var upstream []Report
-	var window time.Duration
+	var window time.Duration // the longest delay with which a trigger delivers an upstream tick
 	for _, name := range spec.Upstream() {
 		up := p.upstream(name)
-		upstream, window, r.Unread = append(upstream, up), max(window, up.job.Window), cmp.Or(r.Unread, up.Unread)
-		if spec.Schedule == "" && r.times == nil {
-			r.times = up.times
-		}
-		if spec.Schedule == "" {
+		upstream = append(upstream, up)
+		window = max(window, up.job.Window)
+		r.Unread = cmp.Or(r.Unread, up.Unread)
+		if spec.Schedule == "" { // the job has the due times of its upstream jobs
+			r.times = cmp.Or(r.times, up.times)
 			r.changed = later(r.changed, up.changed)
 		}
 	}
 	tick, due := r.nextTick(upstream, p.Now)
-	if r.Unread != nil || r.Paused || r.Disabled || r.Lock.Chain != nil || tick.IsZero() {
+	cannotStart := r.Paused || r.Disabled || r.Lock.Chain != nil
+	if r.Unread != nil || cannotStart || tick.IsZero() {
 		return r
 	}
 	r.behind = true
-	late := due && p.Now.Sub(tick) > spec.FinishWithin+window+time.Minute // the window and the minute are for delivering the upstream tick
+	late := due && p.Now.Sub(tick) > spec.FinishWithin+window+time.Minute // the minute is the trigger's precision
 	awaited := slices.DeleteFunc(slices.Clone(upstream), func(up Report) bool { return up.completed(tick, p.Now) })
 	if len(awaited) == 0 {
-		if late && !slices.ContainsFunc(upstream, func(up Report) bool { return p.Now.Sub(LastRun(up.Lock).Ended) < observerLag }) {
-			r.Overdue, r.Cause = tick, cmp.Or(r.job.Problem, "its upstream jobs have completed the tick, but the observer has not started it")
+		justEnded := func(up Report) bool { return p.Now.Sub(LastRun(up.Lock).Ended) < observerLag }
+		if late && !slices.ContainsFunc(upstream, justEnded) {
+			r.Overdue = tick
+			r.Cause = cmp.Or(r.job.Problem, "its upstream jobs have completed the tick, but the observer has not started it")
 		}
 		return r
 	}
 	blocker := slices.IndexFunc(awaited, func(up Report) bool { return !up.onTime() })
 	r.Waiting = waitingFor(tick, awaited, max(blocker, 0))
 	if late && blocker >= 0 {
-		r.Overdue, r.Cause = tick, cmp.Or(r.job.Problem, "it "+r.Waiting.Text)
+		r.Overdue = tick
+		r.Cause = cmp.Or(r.job.Problem, "it "+r.Waiting.Text)
 	}
 	return r
 }
@@ -108,46 +112,39 @@ func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	var parts []string
 	for i, up := range awaited {
 		activity := up.activity()
-		switch waits := up.Waiting != nil && !up.Paused; {
+		waits := up.Waiting != nil && !up.Paused
+		switch {
 		case waits && i != followed:
 			activity = "is also waiting"
 		case waits && len(activity) > maxText:
 			activity = "is waiting indirectly for " + up.Waiting.last
 		}
-		w.For, parts = append(w.For, up.job.Name()), append(parts, up.job.Name()+", which "+activity)
+		w.For = append(w.For, up.job.Name())
+		parts = append(parts, up.job.Name()+", which "+activity)
 	}
-	w.Text, w.last = "is waiting for "+strings.Join(parts, "; and for "), parts[followed]
+	w.Text = "is waiting for " + strings.Join(parts, "; and for ")
+	w.last = parts[followed]
 	if further := awaited[followed].Waiting; further != nil {
 		w.last = further.last
 	}
 	return w
 }
 
-// nextTick returns the oldest uncompleted tick if it is due. If the due times are unknown, it
-// returns the newest tick that an upstream job has started, and reports false.
+// nextTick returns the oldest uncompleted tick if it is due, and zero if it is not. If the due times are
+// unknown, it returns the result of [Report.startedUpstream], and reports false.
 func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, due bool) {
-	after := later(r.Done, r.Since)
-	var started time.Time
-	for _, up := range upstream {
-		if up.Waiting != nil {
-			started = later(started, up.Waiting.Tick)
-		}
-		started = later(started, later(up.Lock.Pending, LastRun(up.Lock).Tick))
-	}
-	if r.job.Spec.Schedule != "" && r.times != nil && !started.IsZero() {
-		started = r.times.Schedule.Last(started)
-	}
-	if !started.After(after) {
-		started = time.Time{}
-	}
-	if r.times == nil || after.IsZero() {
+	started := r.startedUpstream(upstream)
+	if r.times == nil || later(r.Done, r.Since).IsZero() {
 		return started, false
 	}
 	w := *r.times
-	w.Since, w.Done = r.Since, r.Done
-	if tick = w.Awaited(); tick.Before(r.changed) { // the current schedule does not say what was due before it changed
+	w.Since = r.Since
+	w.Done = r.Done
+	tick = w.Awaited()
+	if tick.Before(r.changed) { // the current schedule does not say what was due before it changed
 		w.Since = r.changed
-		if tick = w.Awaited(); !started.IsZero() && started.Before(r.changed) {
+		tick = w.Awaited()
+		if !started.IsZero() && started.Before(r.changed) {
 			tick = started
 		}
 	}
@@ -155,6 +152,25 @@ func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, due 
 		return time.Time{}, false
 	}
 	return tick, true
+}
+
+// startedUpstream returns the newest tick that an upstream job has started or waits for. It returns zero if
+// this job has completed that tick, or if the tick is not after Since.
+func (r Report) startedUpstream(upstream []Report) (started time.Time) {
+	for _, up := range upstream {
+		if up.Waiting != nil {
+			started = later(started, up.Waiting.Tick)
+		}
+		started = latest(started, up.Lock.Pending, LastRun(up.Lock).Tick)
+	}
+	hasOwnSchedule := r.job.Spec.Schedule != "" && r.times != nil
+	if hasOwnSchedule && !started.IsZero() {
+		started = r.times.Schedule.Last(started)
+	}
+	if !started.After(later(r.Done, r.Since)) {
+		return time.Time{}
+	}
+	return started
 }
 
 // completed reports whether an upstream job has completed a tick, and its handler has returned.
@@ -165,7 +181,8 @@ func (r Report) completed(tick, now time.Time) bool {
 
 // onTime reports whether an upstream job has an unfinished tick that it can still complete in time.
 func (r Report) onTime() bool {
-	return (r.Lock.Chain != nil || r.Phase == phase.Running || r.behind) && r.Overdue.IsZero() && !r.Paused && !r.Disabled
+	unfinished := r.Lock.Chain != nil || r.Phase == phase.Running || r.behind
+	return unfinished && r.Overdue.IsZero() && !r.Paused && !r.Disabled
 }
 
 // activity describes an upstream job, as the predicate of a sentence.
@@ -199,6 +216,8 @@ func dueTimes(j Job, known time.Time) *overdue.Watch {
 	}
 	return &overdue.Watch{Schedule: times.From(known), Delivered: known}
 }
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 func later(a, b time.Time) time.Time {
 	if b.After(a) {

@@ -24,7 +24,7 @@ func targetedMutants() map[target]mutant {
 		{observerDir, "TestObserverLeavesLiveHolderAlone"}: one("the observer ignores live holders",
 			"singleton/internal/wire/retry.go", `Held: lock.Owner != ""`, "Held: false"),
 		{observerDir, "TestNewerTicksDoNotPostponeOverdue"}: one("the overdue alert ignores the first attempt",
-			"../internal/deployed/health/assess.go", "at := lock.OverdueAt(); !at.IsZero()", "at := lock.OverdueAt(); false"),
+			"../internal/deployed/health/assess.go", "pastDeadline := !deadline.IsZero()", "pastDeadline := false"),
 		{observerDir, "TestAfterUsesTimeZoneOfSchedule"}: one("After ignores the time zone",
 			"singleton/reconcile/upstream.go", "schedule.Parse(j.Schedule, j.TimeZone)", `schedule.Parse(j.Schedule, "")`),
 		{observerDir, "TestAfterAlertsIfUpstreamIsPausedDuringItsTick"}: one("a paused upstream job counts as on time",
