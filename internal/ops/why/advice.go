@@ -40,7 +40,9 @@ func copyProgress(f *Facts, s story) (steps []Step) {
 		}
 		steps = append(steps, Step{Text: m.Text, Command: Command{line: f.FormatCommand(m.Args...)}})
 	}
-	if next := s.lead.next; len(steps) > 0 && next.Command.exists() && next.Command.effect != runs {
+	next := s.lead.next
+	suggestsOtherCommand := next.Command.exists() && next.Command.effect != runs
+	if len(steps) > 0 && suggestsOtherCommand {
 		steps = append(steps, next)
 	}
 	return steps
@@ -49,11 +51,12 @@ func copyProgress(f *Facts, s story) (steps []Step) {
 // closeCompletedTick applies if the handler finished, but the lock table could not record that. A run
 // of the tick would repeat its work.
 func closeCompletedTick(f *Facts, s story) []Step {
-	if s.lead != s.tick || !completedOnlyInHistory(f) || closure(f) != nil {
+	if !s.leadsWithTick() || !completedOnlyInHistory(f) || closure(f) != nil {
 		return nil
 	}
 	for _, e := range f.shown.All() {
-		if steps := entrySteps(f, e); e.Ran && len(steps) > 0 {
+		steps := entrySteps(f, e)
+		if e.Ran && len(steps) > 0 {
 			return steps
 		}
 	}
@@ -73,13 +76,15 @@ func completedOnlyInHistory(f *Facts) bool {
 // followList applies if the list has a remedy for the tick. It replaces a suggested run, so that the
 // diagnosis has only one command for that work.
 func followList(f *Facts, s story) []Step {
-	suggested, tick := s.lead.next.Command, f.Tick
+	suggested := s.lead.next.Command
+	tick := f.Tick
+	suggestionOutdated := s.leadsWithTick() && f.superseded()
 	switch {
 	case s.lead.final, s.tick.reason == NotDue, f.Lost != "":
 		return nil
 	case suggested.effect == runs:
 		tick = suggested.tick
-	case suggested.exists() && (s.lead != s.tick || !f.superseded()):
+	case suggested.exists() && !suggestionOutdated:
 		return nil // another step must come first
 	}
 	for _, e := range f.shown.All() {
@@ -97,7 +102,7 @@ func followList(f *Facts, s story) []Step {
 
 // solveLeadingProblem applies if a problem of the job matters more than the tick.
 func solveLeadingProblem(_ *Facts, s story) []Step {
-	if s.lead == s.tick {
+	if s.leadsWithTick() {
 		return nil
 	}
 	return []Step{s.lead.next}
@@ -112,7 +117,8 @@ func awaitCoveringRun(f *Facts, s story) []Step {
 		return nil
 	}
 	newer := run.Tick.After(f.State.Tick) && run.Tick.After(f.Tick)
-	if !newer || f.superseded() || !f.Tick.After(f.NextSince) {
+	withinCatchUp := f.Tick.After(f.NextSince)
+	if !newer || f.superseded() || !withinCatchUp {
 		return nil
 	}
 	text := fmt.Sprintf("The run in progress, for tick %s, covers this interval. Wait for that run, or watch it:", f.words.Tick(run.Tick))
@@ -125,7 +131,8 @@ func rerunPassedTick(f *Facts, s story) []Step {
 		return nil
 	}
 	text := "No recorded run covered this tick. If it is still needed, run it:"
-	switch c := coverageOf(f); {
+	c := coverageOf(f)
+	switch {
 	case !f.CatchesUp():
 		text = "A later tick has completed. If this tick is still needed, run it:"
 	case c.gap != nil:
@@ -165,9 +172,11 @@ func doOtherWork(f *Facts, s story) []Step {
 	return nil
 }
 
-// passed reports whether a later tick has completed, although this tick has not.
+// passed reports whether a later tick has completed, although no run of this tick has. It is false for a tick
+// that may never have been due, and for work that only the finding's own suggestion does.
 func passed(f *Facts, s story) bool {
-	switch reason := s.tick.reason; {
+	reason := s.tick.reason
+	switch {
 	case !f.superseded(), s.tick.final, reason == NotDue, s.says(neverDue):
 		return false
 	case reason == Gap && f.Spec.After != "": // later runs do not cover an upstream gap
@@ -179,7 +188,8 @@ func passed(f *Facts, s story) bool {
 
 // settled reports whether an operator has closed the tick, or a later run has done its work.
 func settled(f *Facts, s story) bool {
-	return closure(f) != nil || (passed(f, s) && coveredBy(f) != "")
+	covered := passed(f, s) && coveredBy(f) != ""
+	return closure(f) != nil || covered
 }
 
 // closure returns the closure of the tick, unless the list has newer evidence.
@@ -197,7 +207,8 @@ func tickVerdict(f *Facts, s story) string {
 	if nothingToDo(f) {
 		nothing = "Nothing to do"
 	}
-	switch c := closure(f); {
+	c := closure(f)
+	switch {
 	case c != nil:
 		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, c.By, f.words.Time(c.At), c.Reason)
 	case settled(f, s):
@@ -214,7 +225,8 @@ func tickVerdict(f *Facts, s story) string {
 // this command reads.
 func nothingToDo(f *Facts) bool {
 	failed := f.FailedRequest != nil || f.awaitsTakeover() || lastFailure(f, Completed) != ""
-	if f.Disabled || (failed && f.Health.Closed == nil) {
+	failureOpen := failed && f.Health.Closed == nil
+	if f.Disabled || failureOpen {
 		return false
 	}
 	return f.all.Empty() && !f.Health.NeedsAttention()

@@ -82,7 +82,8 @@ func (f *Facts) tickFlags() []string {
 	if f.Tickless || f.Tick.IsZero() || f.Tick.After(f.Now) {
 		return nil
 	}
-	if !f.deployed() && !f.State.Tick.Before(f.Tick) {
+	completed := !f.State.Tick.Before(f.Tick)
+	if !f.deployed() && completed {
 		return nil
 	}
 	return []string{"--tick", exact(f.Tick)}

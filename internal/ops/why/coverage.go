@@ -16,6 +16,8 @@ type coverage struct {
 	resumed time.Time   // the start of the next interval that a recorded run processed, or zero
 }
 
+// coverageOf searches the events after the tick for the first completed run whose interval includes it. If
+// there is none, it returns the tick's gap, or else assumes that a run within the CatchUp limit covered it.
 func coverageOf(f *Facts) (c coverage) {
 	for _, d := range f.Since {
 		switch d := d.(type) {
@@ -42,7 +44,8 @@ func coverageOf(f *Facts) (c coverage) {
 	// always catches up as far back as CatchUp allows, so a tick within that limit was processed.
 	limit := f.Spec.WithDefaults().CatchUp
 	unlimited := limit == 0 && c.resumed.IsZero()
-	if c.gap == nil && (unlimited || f.Tick.After(f.State.Tick.Add(-limit))) {
+	withinLimit := f.Tick.After(f.State.Tick.Add(-limit))
+	if c.gap == nil && (unlimited || withinLimit) {
 		c.by = "a later run"
 	}
 	return c
@@ -83,14 +86,18 @@ func covered(f *Facts) *finding {
 // unless a run has processed the tick's work since.
 func skippedByOperator(f *Facts) *finding {
 	gap := coverageOf(f).gap
+	if gap == nil {
+		return nil
+	}
 	// A gap from --skip ends exactly at gap.Tick. A gap that ends earlier was caused by the CatchUp
 	// limit, not by an operator.
-	if gap == nil || (!gap.Tick.Equal(gap.To) && f.superseded()) {
+	if !gap.Tick.Equal(gap.To) && f.superseded() {
 		return nil
 	}
 	by := "an operator"
 	for _, d := range f.Since {
-		if skip, is := d.(events.ControlChanged); is && skip.Control == events.ControlSkip && skip.Tick.Equal(gap.To) {
+		skip, isChange := d.(events.ControlChanged)
+		if isChange && skip.Control == events.ControlSkip && skip.Tick.Equal(gap.To) {
 			by = fmt.Sprintf("%s at %s: %s", skip.By, f.words.Time(skip.At), skip.Why)
 		}
 	}

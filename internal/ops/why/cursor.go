@@ -27,6 +27,7 @@ func (p position) edit(f *Facts, cursor string) Command {
 	return f.change("progress", slices.Concat(p.flags, []string{"--set-cursor", cursor})...)
 }
 
+// positions returns the cursors of the unfinished tick, of its unfinished partitions and of an unfinished rerun.
 func positions(f *Facts) (all []position) {
 	s := f.State
 	rerun := s.Rerun != nil && !s.Rerun.Done
@@ -66,7 +67,9 @@ func isHandlerCursor(cursor string) bool {
 
 // cursorNotes describes the job's cursor, and each cursor that marks the end of a loop.
 func cursorNotes(f *Facts) (notes []string) {
-	if s := f.State; s.Cursor != "" && s.CursorTick.After(s.Tick) && !itemloop.IsMark(s.Cursor) {
+	s := f.State
+	unfinished := s.Cursor != "" && s.CursorTick.After(s.Tick)
+	if unfinished && !itemloop.IsMark(s.Cursor) {
 		notes = append(notes, fmt.Sprintf("Tick %s is unfinished at cursor %s. Later ticks wait until it is finished.", f.words.Tick(s.CursorTick), show.Quote(s.Cursor)))
 	}
 	for _, p := range positions(f) {
@@ -90,13 +93,15 @@ func cursorSteps(f *Facts) []Step {
 	return slices.Concat(moveCursor(f), acceptOrRestartLoops(f), skipFailedItems(f), unblockLists(f))
 }
 
+// moveCursor offers a new cursor if the job's last run failed or died at a cursor in the handler's own format.
 func moveCursor(f *Facts) []Step {
 	s := f.State
 	if !s.CursorTick.After(s.Tick) || !isHandlerCursor(s.Cursor) {
 		return nil
 	}
 	failed := s.Prev != nil && (Reason(s.Prev.Outcome) == Failed || Reason(s.Prev.Outcome) == Released)
-	if !f.holderDied() && (s.Held() || !failed) {
+	idleAfterFailure := !s.Held() && failed
+	if !f.holderDied() && !idleAfterFailure {
 		return nil
 	}
 	return []Step{f.change("progress", "--set-cursor", "CURSOR").introduce("If every run fails at this cursor, set a new cursor (or use --clear-cursor or --skip instead):")}
@@ -117,16 +122,20 @@ func acceptOrRestartLoops(f *Facts) (steps []Step) {
 // skipFailedItems names the item at which the job or each partition failed.
 func skipFailedItems(f *Facts) (steps []Step) {
 	for _, item := range health.FailedItems(f.State, f.Now) {
-		subject, lock := "every run", f.State
+		subject := "every run"
+		lock := f.State
 		if item.Partition != nil {
-			subject, lock = fmt.Sprint(subject, " of partition ", item.Partition.Index), item.Partition.State
+			subject += fmt.Sprint(" of partition ", item.Partition.Index)
+			lock = item.Partition.State
 		}
 		if !item.Rerun.IsZero() {
 			lock.Cursor = lock.Rerun.Cursor
 		}
 		// The run's error has this command too, but the lock item stores only the start of the error.
-		if at, _ := itemloop.Parse(lock.Cursor); at.Skips > 0 && !at.Paged && !lock.Held() { // --set-cursor rejects a held lock
-			flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", itemloop.Cursor{After: at.BeforeSkips}.String())
+		at, _ := itemloop.Parse(lock.Cursor)
+		if at.Skips > 0 && !at.Paged && !lock.Held() { // --set-cursor rejects a held lock
+			beforeSkips := itemloop.Cursor{After: at.BeforeSkips}.String()
+			flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", beforeSkips) // instead of --skip-item
 			text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), at.Skips)
 			steps = append(steps, f.command("progress", flags...).introduce(text))
 		}
@@ -146,8 +155,10 @@ func unblockLists(f *Facts) (steps []Step) {
 		at, err := itemloop.Parse(p.cursor)
 		run := p.lock.Prev
 		failed := !p.lock.Held() && run != nil && Reason(run.Outcome) == Failed
+		if err != nil || p.cursor == "" || !p.ownsLastRun || !failed {
+			continue
+		}
 		switch {
-		case err != nil, p.cursor == "", !p.ownsLastRun, !failed:
 		case at.Cycled(run.Err): // an edit makes the loop forget the repeated token, which may now be correct
 			steps = append(steps, p.edit(f, p.cursor).introduce(proceed))
 		case at.Token != "" && !itemloop.Blames(run.Err, at.Next):

@@ -45,7 +45,11 @@ type story struct {
 	lead *finding // the main text: tick, or a problem of the job that matters more
 }
 
+// says reports whether either finding covers a topic.
 func (s story) says(t topic) bool { return (s.tick.says|s.lead.says)&t != 0 }
+
+// leadsWithTick reports whether the main text is about the tick.
+func (s story) leadsWithTick() bool { return s.lead == s.tick }
 
 // Decide explains the tick that the facts describe.
 func Decide(facts Facts) Diagnosis {
@@ -59,21 +63,33 @@ func Decide(facts Facts) Diagnosis {
 	f.all, f.shown = unfinishedWork(f)
 
 	tick := explainTick(f)
-	s := story{tick: tick, lead: cmp.Or(lostJob(f, tick), obstacle(f, tick), laterFailure(f, tick), tick)}
+	lead := cmp.Or(lostJob(f, tick), obstacle(f, tick), laterFailure(f, tick), tick)
+	s := story{tick: tick, lead: lead}
 	steps := allSteps(f, s, chooseAdvice(f, s))
 
 	d := Diagnosis{
-		Job: f.Spec.Name, Tick: f.Tick, Reason: s.lead.reason, Text: s.lead.text + outageCause(f, s),
-		Next: steps[0].Text, Command: steps[0].Command, Also: steps[1:], Notes: allNotes(f, s, steps),
-		Failure: f.Health.Failure, OverdueCause: f.Health.Cause,
-		Skipped: skippedItems(f), Notices: notices(f), Missed: missedTicks(f),
+		Job:          f.Spec.Name,
+		Tick:         f.Tick,
+		Reason:       lead.reason,
+		Text:         lead.text + outageCause(f, s),
+		Next:         steps[0].Text,
+		Command:      steps[0].Command,
+		Also:         steps[1:],
+		Notes:        allNotes(f, s, steps),
+		Failure:      f.Health.Failure,
+		OverdueCause: f.Health.Cause,
+		Skipped:      skippedItems(f),
+		Notices:      notices(f),
+		Missed:       missedTicks(f),
 	}
 	state := f.State
 	if state.Cursor != "" {
-		d.Cursor, d.CursorTick = state.Cursor, state.CursorTick
+		d.Cursor = state.Cursor
+		d.CursorTick = state.CursorTick
 	}
 	if state.Chain != nil {
-		d.Chain, d.Partitions = state.Chain, state.Partitions
+		d.Chain = state.Chain
+		d.Partitions = state.Partitions
 	}
 	if state.Rerun != nil && !state.Rerun.Done {
 		d.Rerun = state.Rerun
@@ -119,9 +135,10 @@ func lostJob(f *Facts, tick *finding) *finding {
 	}
 	lost.next.Text = "Restore the trigger. No command can run the job until then."
 	if f.Bypassed {
+		function, _, _ := strings.Cut(f.Function, ":") // without the alias
 		lost.next = Step{
 			Text:    "Its ticks run without the lock, so do not rerun them. To see what the function lacks:",
-			Command: Command{line: f.FormatCommand("scan", strings.Split(f.Function, ":")[0])},
+			Command: Command{line: f.FormatCommand("scan", function)},
 		}
 	}
 	return lost
@@ -180,12 +197,13 @@ func laterFailure(f *Facts, tick *finding) *finding {
 
 // outageCause returns a sentence that names an outage of the lock table as the cause, or "".
 func outageCause(f *Facts, s story) string {
-	if !droppedByOutage(f) || s.lead != s.tick || s.tick.reason == Completed {
+	if !droppedByOutage(f) || !s.leadsWithTick() || s.tick.reason == Completed {
 		return ""
 	}
 	return fmt.Sprintf(" The lock table %s was failing at %s, and no run starts without its lock.", installation.Name, f.words.Time(f.TableFailed))
 }
 
+// droppedByOutage reports whether the lock table was failing, and no run of the tick acquired the lock.
 func droppedByOutage(f *Facts) bool { return !f.TableFailed.IsZero() && f.neverLocked() }
 
 // sentence capitalizes an ASCII phrase and adds a period.

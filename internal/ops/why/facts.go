@@ -24,10 +24,11 @@ func (f *Facts) Remember(r *control.Record) {
 	var source events.Kind
 	for i, d := range f.Runs {
 		header := d.About()
-		if header.RequestID != r.RequestID || header.At.Before(r.Started) { // another run
+		otherRun := header.RequestID != r.RequestID || header.At.Before(r.Started)
+		if otherRun {
 			continue
 		}
-		if !header.At.Before(h.At) {
+		if !header.At.Before(h.At) { // the event is as new as the record
 			return
 		}
 		if began, is := d.(events.RunStarted); is { // the record replaces the run's start event
@@ -40,7 +41,8 @@ func (f *Facts) Remember(r *control.Record) {
 		f.Runs = append(f.Runs, events.RunStarted{Header: h, Began: r.Started, LogStream: r.LogStream})
 	} else {
 		f.Runs = append(f.Runs, events.RunEnded{
-			Header: h, Began: r.Started, Outcome: r.Outcome, Error: r.Err, TickSource: source, LogStream: r.LogStream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
+			Header: h, Began: r.Started, Outcome: r.Outcome, Error: r.Err,
+			TickSource: source, LogStream: r.LogStream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
 		})
 	}
 	f.SortRuns()
@@ -62,15 +64,19 @@ func (f *Facts) BetterTick(a Diagnosis) time.Time {
 		return s.Chain.Tick
 	}
 	last := cmp.Or(s.Run, s.Prev)
-	if a.Reason == Covered && f.superseded() && last != nil && last.Tick.Equal(s.Tick) { // a manual tick did the work
+	if last == nil {
+		return time.Time{}
+	}
+	coveredByLastRun := a.Reason == Covered && f.superseded() && last.Tick.Equal(s.Tick)
+	if coveredByLastRun { // a manual tick did the work
 		return s.Tick
 	}
-	if last == nil || !last.Tick.After(s.Tick) || last.Tick.Equal(f.Tick) {
+	lastCompleted := !last.Tick.After(s.Tick)
+	lastRunning := s.Held() && !f.holderDied()
+	if lastCompleted || last.Tick.Equal(f.Tick) || lastRunning {
 		return time.Time{}
 	}
-	if s.Held() && !f.holderDied() {
-		return time.Time{}
-	}
+	// The last run has left another tick unfinished.
 	switch {
 	case last.Tick.After(f.Tick), a.Reason == JustDue, a.Reason == NotDue:
 		return last.Tick
@@ -135,7 +141,8 @@ func (f *Facts) predatesAdoption() bool {
 	if f.Found == nil || f.Replaced != nil || !f.Due || f.wasJobAtTick() {
 		return false
 	}
-	return f.unrecorded() && (f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy))
+	mayBeEarlier := f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy)
+	return f.unrecorded() && mayBeEarlier
 }
 
 // wasJobAtTick reports whether the lock item shows a run of an earlier tick, and no later completion.
@@ -144,7 +151,8 @@ func (f *Facts) wasJobAtTick() bool {
 	return !earlier.IsZero() && earlier.Before(f.Tick)
 }
 
-// neverLocked reports whether an outage of the installation's table can explain the tick.
+// neverLocked reports whether no run of a discovered job's tick acquired the lock, so that an outage of the
+// installation's table can explain it. It is false for a job that may have been renamed.
 func (f *Facts) neverLocked() bool {
 	locked := slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().Token > 0 })
 	return f.Found != nil && f.Replaced == nil && !locked
@@ -175,8 +183,8 @@ func (f *Facts) mostRelevantRun() (found events.Detail) {
 	return found
 }
 
-// errorOf returns a run's error. It prefers the history's copy, unless the history has cut the end,
-// which may be the cause.
+// errorOf returns a run's error. For the last run of the job or of its worst partition, it prefers the
+// history's copy, unless the history has cut the end, which may be the cause.
 func (f *Facts) errorOf(r *control.Record) string {
 	if !f.hasWholeError() || r != health.Worst(f.State, f.Now).State.Prev {
 		return r.Err

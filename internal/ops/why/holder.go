@@ -21,10 +21,12 @@ const waitOrWatch = "Wait for it, or watch it:"
 func holding(f *Facts) *finding {
 	s := f.State
 	ownRun := s.Run != nil && s.Run.Tick.Equal(f.Tick)
-	if !s.Held() || (!f.Tick.IsZero() && !ownRun) {
+	otherTicksRun := !f.Tick.IsZero() && !ownRun
+	if !s.Held() || otherTicksRun {
 		return nil
 	}
-	holder, heartbeat := f.words.Holder(s), show.Ago(f.Now, s.Renewed)
+	holder := f.words.Holder(s)
+	heartbeat := show.Ago(f.Now, s.Renewed)
 	switch {
 	case f.holderDied():
 		return &finding{
@@ -62,8 +64,10 @@ func hasDied(f *Facts) string {
 // canTakeOver reports whether a new run can take over from a crashed holder within maxWait. A
 // takeover waits for one full lease, so the lease must also fit in the function's timeout.
 func canTakeOver(f *Facts) bool {
-	spec, lease := f.Spec.WithDefaults(), f.State.Lease
-	return lease <= maxWait && (spec.Timeout <= 0 || lease+spec.ContendMargin+spec.Reserve <= spec.Timeout)
+	spec := f.Spec.WithDefaults()
+	lease := f.State.Lease
+	fitsTimeout := spec.Timeout <= 0 || lease+spec.ContendMargin+spec.Reserve <= spec.Timeout
+	return lease <= maxWait && fitsTimeout
 }
 
 // awaitTakeover explains how to recover a dead holder's lock.
@@ -89,7 +93,8 @@ func awaitTakeover(f *Facts) Step {
 func queued(f *Facts) *finding {
 	s := f.State
 	started := !s.Held() && s.CursorTick.Equal(f.Tick)
-	if !s.Pending.After(s.Tick) || !s.Pending.Equal(f.Tick) || started {
+	pending := s.Pending.After(s.Tick) && s.Pending.Equal(f.Tick)
+	if !pending || started {
 		return nil
 	}
 	if !s.Held() {

@@ -27,6 +27,7 @@ func unfinished(f *Facts) *finding {
 	return found
 }
 
+// explainChain diagnoses the unfinished tick. A halt matters more than a failed attempt, which then becomes a note.
 func explainChain(f *Facts) *finding {
 	failure := failedAttempt(f)
 	halt := halted(f, failure != nil)
@@ -56,8 +57,10 @@ func halted(f *Facts, failing bool) *finding {
 	halt := func(reason Reason, text string, next Step) *finding {
 		return &finding{reason: reason, text: f.name() + " " + text + ".", next: next}
 	}
-	resume, skip := f.command("resume"), f.change("progress", "--skip")
-	switch c := s.Chain; {
+	resume := f.command("resume")
+	skip := f.change("progress", "--skip")
+	c := s.Chain
+	switch {
 	case c.Skipping:
 		return halt(Stopped, "is being skipped", skip.introduce("If the command that skips the tick was interrupted, run that command again:"))
 	case f.deployed() && f.Spec.Partitions == 0 && len(s.Partitions) > 0:
@@ -88,7 +91,7 @@ func halted(f *Facts, failing bool) *finding {
 // afterDeadline returns the next step for an overdue tick.
 func afterDeadline(f *Facts, report health.Report, failing bool) Step {
 	switch {
-	case failing:
+	case failing: // only a new deadline helps
 	case !health.WaitUntil(f.State, f.Now).IsZero():
 		return f.command("resume").introduce("To end the wait now:")
 	case health.Resumes(f.State, f.Now) && !report.Neglected(f.Now):
@@ -103,17 +106,22 @@ func failedAttempt(f *Facts) *finding {
 	lock := worst.State
 	found := &finding{also: movePartitionCursor(f, worst.Partition)}
 	var failure, log string
-	switch failed := health.Failed(lock, f.Now); {
+	failed := health.Failed(lock, f.Now)
+	switch {
 	case f.Dead && f.State.Held():
-		found.reason, failure = DeadHolder, "has died"
+		found.reason = DeadHolder
+		failure = "has died"
 	case failed && lock.Held():
-		found.reason, failure = DeadHolder, show.Failure(lock, f.Now)
+		found.reason = DeadHolder
+		failure = show.Failure(lock, f.Now)
 	case failed:
-		run := *lock.Prev
+		run := *lock.Prev // a copy, which gets the whole error
 		run.Err = f.errorOf(lock.Prev)
 		lock.Prev = &run
-		found.reason, found.says = Reason(run.Outcome), wholeError
-		failure, log = show.Failure(lock, f.Now), logHint(f, run.LogStream)
+		found.reason = Reason(run.Outcome)
+		found.says = wholeError
+		failure = show.Failure(lock, f.Now)
+		log = logHint(f, run.LogStream)
 	case worst.Stuck(f.Now):
 		found.reason = NoTrace
 		failure = fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", worst.Attempts)

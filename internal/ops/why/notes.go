@@ -19,7 +19,7 @@ const maxWarnings = 3
 func allNotes(f *Facts, s story, steps []Step) []string {
 	return slices.Concat(
 		progressNote(f), tickNotes(s), listNotes(f, s, steps), runNotes(f, s), warnings(f), blockerNotes(f, s),
-		cursorNotes(f), healthNotes(f, s), adoptionNotes(f, s, steps), errorNote(f, s),
+		cursorNotes(f), healthNotes(f, s), deploymentNotes(f, s), runCautions(f, s, steps), errorNote(f, s),
 	)
 }
 
@@ -33,7 +33,7 @@ func progressNote(f *Facts) []string {
 
 // tickNotes includes what happened to the tick, if the main text is about something else.
 func tickNotes(s story) []string {
-	if s.lead == s.tick || s.tick.reason == Continued {
+	if s.leadsWithTick() || s.tick.reason == Continued {
 		return s.tick.notes
 	}
 	return append([]string{s.tick.text}, s.tick.notes...)
@@ -69,7 +69,8 @@ func warnings(f *Facts) (notes []string) {
 		if completions > 1 || len(notes) == maxWarnings {
 			break
 		}
-		if note := "A run warned: " + errtext.Plain(r.Warning) + "."; r.Warning != "" && !slices.Contains(notes, note) {
+		note := "A run warned: " + errtext.Plain(r.Warning) + "."
+		if r.Warning != "" && !slices.Contains(notes, note) {
 			notes = append(notes, note)
 		}
 	}
@@ -88,21 +89,26 @@ func blockerNotes(f *Facts, s story) []string {
 	return notes
 }
 
+// disabledNote says that no further ticks will run, unless the main text does.
 func disabledNote(f *Facts, reason Reason) []string {
+	// The finding about an adopted function's disabled trigger says only that no run is recorded.
+	scheduleUnmentioned := reason != Disabled || f.Adopted()
 	switch {
 	case !f.Disabled, f.Lost != "":
+		return nil
 	case f.OutsideDates:
 		return []string{"The schedule is outside its start and end dates, so no tick is due."}
 	case f.Spec.After != "" && reason != Disabled:
 		return []string{"The job is disabled, so no further ticks will run."}
-	case f.Spec.After == "" && (reason != Disabled || f.Adopted()):
+	case f.Spec.After == "" && scheduleUnmentioned:
 		return []string{"The schedule " + show.Disabled(f.Health.Off) + ", so no further ticks will run."}
 	}
 	return nil
 }
 
 func pauseNote(f *Facts, reason Reason) []string {
-	switch s := f.State; {
+	s := f.State
+	switch {
 	case !s.Rests, reason == Paused:
 		return nil
 	case s.Paused == nil:
@@ -131,7 +137,8 @@ func holderNote(f *Facts, reason Reason) []string {
 
 // healthNotes says whether the job is failing or overdue, in the words of its alerts.
 func healthNotes(f *Facts, s story) (notes []string) {
-	h, reason := f.Health, s.lead.reason
+	h := f.Health
+	reason := s.lead.reason
 	if h.Failure != "" && f.State.Chain != nil && !s.says(jobFailing) { // other failures are described with their run
 		notes = append(notes, "The job is failing: "+h.Failure+".")
 	}
@@ -139,7 +146,7 @@ func healthNotes(f *Facts, s story) (notes []string) {
 	switch {
 	case h.Overdue.IsZero() && excused:
 		notes = append(notes, "This tick does not make the job overdue: it was due before a pause ended, or before the observer saw the current schedule.")
-	case h.Overdue.IsZero(), reason == Overdue, s.says(jobOverdue):
+	case h.Overdue.IsZero(), reason == Overdue, s.says(jobOverdue): // the job is not overdue, or the main text says that it is
 	case h.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless:
 		notes = append(notes, "The job is overdue, and no later tick has completed.")
 	default:
@@ -148,8 +155,8 @@ func healthNotes(f *Facts, s story) (notes []string) {
 	return notes
 }
 
-// adoptionNotes warns about the guarantees that an existing function may not have.
-func adoptionNotes(f *Facts, s story, steps []Step) (notes []string) {
+// deploymentNotes names what an existing function's deployment lacks, unless the main text does.
+func deploymentNotes(f *Facts, s story) (notes []string) {
 	if f.MissingPolicy != "" && !s.lead.reason.Ran() && !s.says(missingPolicy) {
 		notes = append(notes, "The function's "+f.MissingPolicy+".")
 	}
@@ -161,16 +168,22 @@ func adoptionNotes(f *Facts, s story, steps []Step) (notes []string) {
 	if f.Found != nil && f.Found.Unverified(f.State) != "" {
 		notes = append(notes, sentence(f.Found.Unverified(f.State)))
 	}
-	runsTick := slices.ContainsFunc(steps, func(s Step) bool { return s.Command.effect == runs && !s.Command.listed })
-	if !runsTick {
-		return notes
+	return notes
+}
+
+// runCautions warns about a suggested run. The remedy of a listed entry has its own warnings.
+func runCautions(f *Facts, s story, steps []Step) (notes []string) {
+	suggestsRun := slices.ContainsFunc(steps, func(s Step) bool { return s.Command.effect == runs && !s.Command.listed })
+	if !suggestsRun {
+		return nil
 	}
 	firstRun := f.Found != nil && f.Replaced == nil && f.State.Tick.IsZero()
 	if firstRun && f.CatchesUp() {
 		notes = append(notes, "If you renamed the function or its trigger, a first run repeats earlier work. Copy the old lock's progress with `progress --start-from` first.")
 	}
-	earlier := !f.Tick.IsZero() && s.lead.reason != NotDue && (!f.Latest || f.superseded())
-	if earlier && !f.CatchesUp() && !f.Tickless {
+	realTick := !f.Tick.IsZero() && s.lead.reason != NotDue
+	earlier := !f.Latest || f.superseded()
+	if realTick && earlier && !f.CatchesUp() && !f.Tickless {
 		notes = append(notes, "Running an earlier tick "+health.NeedsEventTime+".")
 	}
 	return notes
@@ -179,12 +192,17 @@ func adoptionNotes(f *Facts, s story, steps []Step) (notes []string) {
 // errorNote shows the history's copy of an error that the lock item has shortened.
 func errorNote(f *Facts, s story) []string {
 	last := health.Worst(f.State, f.Now).State.Prev
+	if f.WholeError == "" || last == nil {
+		return nil
+	}
+	aboutOtherTick := !f.Latest && !last.Tick.Equal(f.Tick)
+	inRunNotes := lastFailure(f, s.tick.reason) != "" && last == f.State.Prev
 	switch {
-	case f.WholeError == "", last == nil, !f.Latest && !last.Tick.Equal(f.Tick):
+	case aboutOtherTick:
 		return nil
 	case !f.hasWholeError():
 		return []string{"The log has the last run's whole error, which begins: " + errtext.Plain(f.WholeError)}
-	case s.says(wholeError), lastFailure(f, s.tick.reason) != "" && last == f.State.Prev:
+	case s.says(wholeError), inRunNotes:
 		return nil
 	}
 	return []string{"The whole error of the last run: " + errtext.Plain(f.WholeError)}

@@ -36,17 +36,21 @@ func completed(f *Facts) *finding {
 		r, is := d.(events.RunEnded)
 		return is && r.DoneTick.Equal(f.Tick)
 	})
-	if f.Tick.IsZero() || (!f.State.Tick.Equal(f.Tick) && !sawCompletion) {
+	done := f.State.Tick.Equal(f.Tick) || sawCompletion
+	if f.Tick.IsZero() || !done {
 		return nil
 	}
 	return &finding{reason: Completed, text: f.name() + " was completed."}
 }
 
-// totalWork formats the total running time of a completed tick, summed over all of its invocations.
+// totalWork formats the running time of a completed tick, summed over its continued invocations. For a
+// forced rerun, it counts only the last invocation.
 func totalWork(f *Facts, last events.RunEnded) string {
 	n := 1
 	for _, d := range f.Runs {
-		if r, is := d.(events.RunEnded); is && !last.Forced && r.Outcome == string(singleton.Continued) {
+		r, ended := d.(events.RunEnded)
+		continued := ended && r.Outcome == string(singleton.Continued)
+		if continued && !last.Forced {
 			n++
 			last.WorkedMS += r.WorkedMS
 		}
@@ -78,7 +82,7 @@ func ended(f *Facts) *finding {
 		if r.Outcome == string(singleton.Expired) {
 			because = fmt.Sprintf("it arrived %s late, and the job's MaxAge is %s", show.Between(f.Tick, r.At, 0), show.Span(f.Spec.MaxAge))
 		}
-		if because == "" {
+		if because == "" { // only a run that never started has a reason
 			return interrupted(f, r, verb)
 		}
 		next := f.runTick().introduce(nextCovers(f))
@@ -90,6 +94,7 @@ func ended(f *Facts) *finding {
 	return nil
 }
 
+// reasonOf returns the reason code of a run's outcome. Most outcomes are their own code.
 func reasonOf(f *Facts, r events.RunEnded) Reason {
 	switch singleton.Outcome(r.Outcome) {
 	case singleton.Queued: // the tick was queued, but has left the queue without running
@@ -114,7 +119,8 @@ func interrupted(f *Facts, r events.RunEnded, verb string) *finding {
 		text += " to finish the earlier tick " + f.words.Tick(r.RunsTick)
 	}
 	if last := f.State.Prev; last != nil && last.RequestID == r.RequestID && f.hasWholeError() {
-		r.Error, found.says = f.errorOf(last), wholeError
+		r.Error = f.errorOf(last)
+		found.says = wholeError
 	}
 	if r.Error != "" && r.StoppedBy == "" && r.StoppedFor.IsZero() { // the error would only repeat who stopped the run
 		text += ": " + errtext.Plain(r.Error)
@@ -134,7 +140,8 @@ func afterFailure(f *Facts, r events.RunEnded) Step {
 	// Lambda does not retry manual runs, which are synchronous.
 	scheduled := r.TickSource == events.KindSchedule || r.TickSource == events.KindRule
 	retryDue := attempts <= f.Spec.Retries && f.Now.Sub(r.At) < retryWindow
-	switch reason := Reason(r.Outcome); {
+	reason := Reason(r.Outcome)
+	switch {
 	case reason == Stopped:
 		return f.runTick().introduce(nextCovers(f))
 	case scheduled && retryDue && reason != Released:
@@ -148,7 +155,8 @@ func afterFailure(f *Facts, r events.RunEnded) Step {
 // yielded reports whether a run ran out of time and left a cursor for the next run.
 func yielded(f *Facts, outcome string) bool {
 	outOfTime := Reason(outcome) == OutOfTime || Reason(outcome) == Continued
-	return outOfTime && f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick)
+	hasCursor := f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick)
+	return outOfTime && hasCursor
 }
 
 // repeatRun returns the command that repeats the tick's failed run. If the tick is completed, that run
@@ -229,7 +237,8 @@ func deadLetter(f *Facts) *finding {
 	isLast := last != nil && last.RequestID == l.RequestID
 	switch {
 	case l.Undelivered:
-		found.reason, how = Undelivered, "could not be delivered to Lambda"
+		found.reason = Undelivered
+		how = "could not be delivered to Lambda"
 	case l.Condition == "EventAgeExceeded":
 		how = "exceeded its maximum event age"
 	case l.Condition == "ZeroReservedConcurrency":
@@ -239,7 +248,8 @@ func deadLetter(f *Facts) *finding {
 			found.next = Command{line: f.UnthrottleCommand}.introduce("The next tick will cover this interval. Unless the lock table is being restored, remove the concurrency limit:")
 		}
 	case isLast && yielded(f, last.Outcome):
-		how, found.next = "ran out of time", f.runTick().introduce(resumeNow)
+		how = "ran out of time"
+		found.next = f.runTick().introduce(resumeNow)
 	case l.Attempts == 1:
 		how = "failed its only attempt"
 	}
@@ -265,7 +275,8 @@ func lastFailure(f *Facts, reason Reason) string {
 	}
 	// The function may also have been invoked for this tick, and failed while it was finishing an earlier tick.
 	invokedForTick := r.RequestID != "" && len(f.Runs) > 0 && f.Runs[0].About().RequestID == r.RequestID
-	if reason != Completed && (r.Tick.Equal(f.Tick) || invokedForTick) { // the tick's finding describes this run
+	ticksOwnRun := r.Tick.Equal(f.Tick) || invokedForTick
+	if reason != Completed && ticksOwnRun { // the tick's finding describes this run
 		return ""
 	}
 	run := "The last run, without a tick,"

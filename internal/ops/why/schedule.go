@@ -59,14 +59,16 @@ func disabled(f *Facts) *finding {
 	if !f.Disabled || f.superseded() {
 		return nil
 	}
-	text, next := f.name()+" was not delivered because the schedule is disabled in the stack.", "Enable the schedule and deploy."
+	text := f.name() + " was not delivered because the schedule is disabled in the stack."
+	next := "Enable the schedule and deploy."
 	switch {
 	case f.Spec.After != "":
 		return disabledFollower(f)
 	case f.OutsideDates:
 		return outsideDates(f)
 	case f.Adopted():
-		text, next = noRecordedRun(f), "Enable its trigger."
+		text = noRecordedRun(f)
+		next = "Enable its trigger."
 	case f.Health.Off != "":
 		text = f.name() + " has no recorded run, and the schedule " + show.Disabled(f.Health.Off) + "."
 		next = "Restore the schedule; a deployment without changes does not restore it."
@@ -77,7 +79,7 @@ func disabled(f *Facts) *finding {
 // outsideDates diagnoses a tick before the schedule's start date or after its end date.
 func outsideDates(f *Facts) *finding {
 	ended := !f.Ends.IsZero() && f.Ends.Before(f.Now)
-	if ended && !f.Tick.After(f.Ends) {
+	if ended && !f.Tick.After(f.Ends) { // the tick was due before the end, so another rule explains it
 		return nil
 	}
 	return &finding{
@@ -132,7 +134,8 @@ func unreadable(f *Facts) *finding {
 // job had another schedule then, or none, so a run could do the same day's work twice.
 func beforeSchedule(f *Facts) *finding {
 	changedLater := f.Due && f.Tick.Before(f.AdoptedBy) && f.Tick.Before(f.Health.Since)
-	hadRun := f.wasJobAtTick() || (f.Latest && f.superseded())
+	latestIsSuperseded := f.Latest && f.superseded() // the completed tick is not on the current schedule
+	hadRun := f.wasJobAtTick() || latestIsSuperseded
 	if !changedLater || !hadRun || f.CatchesUp() {
 		return nil
 	}

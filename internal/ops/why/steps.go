@@ -57,7 +57,8 @@ func withPrerequisites(f *Facts, steps []Step) []Step {
 // job. It returns nil if the lock is free, or if a new run would wait, queue or take over by
 // itself.
 func freeLock(f *Facts) []Step {
-	switch policy := f.Spec.WithDefaults().Policy; {
+	policy := f.Spec.WithDefaults().Policy
+	switch {
 	case !f.State.Held(), f.holderDied() && canTakeOver(f):
 		return nil
 	case f.holderDied():
@@ -79,7 +80,8 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 		return nil
 	}
 	due := Command{line: f.FormatCommand("run", "", "--due")}
-	unexplained := s.lead.reason == NoTrace || (s.lead.reason == Blocked && !f.State.Held())
+	blockedWithoutHolder := s.lead.reason == Blocked && !f.State.Held()
+	unexplained := s.lead.reason == NoTrace || blockedWithoutHolder
 	switch {
 	case droppedByOutage(f):
 		return []Step{due.introduce("To run the newest due tick of every job that the outage affected:")}
@@ -92,7 +94,8 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 // triggerSteps explains where to look for a missing tick, and how to accept a trigger that is off.
 func triggerSteps(f *Facts, s story) (steps []Step) {
 	missing := s.lead.reason == NoTrace && closure(f) == nil
-	if f.ScheduleCommand != "" && (missing || f.Health.Off != "") {
+	suspectsSchedule := missing || f.Health.Off != ""
+	if f.ScheduleCommand != "" && suspectsSchedule {
 		steps = append(steps, Command{line: f.ScheduleCommand}.introduce("Check that the schedule is enabled:"))
 	}
 	if missing && f.Found != nil {
@@ -146,7 +149,8 @@ func readLog(f *Facts, s story) []Step {
 // runLog returns the log stream and start time of the job's failed run, or else of the tick's run.
 func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 	lock := health.Worst(f.State, f.Now).State
-	current := f.Latest || (f.State.Chain != nil && f.Tick.After(f.State.Tick))
+	tickInProgress := f.State.Chain != nil && f.Tick.After(f.State.Tick)
+	current := f.Latest || tickInProgress
 	failedLater := !lock.Held() && lastFailure(f, reason) != ""
 	failed := health.Failed(lock, f.Now) || f.holderDied() || failedLater
 	if current && failed {

@@ -13,7 +13,7 @@ import (
 // unfinishedWork returns the job's list, and the part of it that the operator asked about. A question
 // about the job's current state includes earlier ticks, because an alert may be about one of them.
 func unfinishedWork(f *Facts) (all, shown health.List) {
-	if f.Health.Lock.Job == "" {
+	if !f.hasHealth() {
 		all = lockReport(f).WithRuns(f.History).Unfinished().Passed()
 	} else {
 		all = f.Health.WithRuns(f.History).Unfinished()
@@ -22,11 +22,15 @@ func unfinishedWork(f *Facts) (all, shown health.List) {
 		return all, all
 	}
 	shown = all.Of(f.Tick)
-	if !f.Due && !f.Before.IsZero() { // an entry for a range also includes the times between its ticks
+	betweenTicks := !f.Due && !f.Before.IsZero()
+	if betweenTicks { // an entry for a range also includes the times between its ticks
 		shown.Entries = slices.DeleteFunc(shown.Entries, func(e health.Entry) bool { return !e.Last.Equal(f.Tick) })
 	}
 	return all, shown
 }
+
+// hasHealth reports whether the caller has set Health.
+func (f *Facts) hasHealth() bool { return f.Health.Lock.Job != "" }
 
 // lockReport returns what the lock item alone shows.
 func lockReport(f *Facts) health.Report {
@@ -61,8 +65,9 @@ func remedySteps(f *Facts, s story, e health.Entry) []Step {
 		}
 		steps[0].Command.listed = true
 	}
-	switch own := e.Includes(f.Tick); {
-	case own && s.says(workLeft) && e.Kind == health.KindWorkLeft:
+	own := e.Includes(f.Tick)
+	switch {
+	case own && s.says(workLeft) && e.Kind == health.KindWorkLeft: // the main text describes the entry
 	case own && s.says(skippedOnPurpose):
 		steps[0].Text = sentence(e.Text()) + " The skip was on purpose, so run it only if you need that work after all. " + steps[0].Text
 	default:
@@ -71,11 +76,13 @@ func remedySteps(f *Facts, s story, e health.Entry) []Step {
 	return steps
 }
 
+// rerunsOnly reports whether an entry's remedy is the rerun of exactly one tick, which is the given tick.
 func rerunsOnly(e health.Entry, tick time.Time) bool {
 	single := e.Remedy.Action == health.ForceTick || e.Remedy.Action == health.RetrySkipped
 	return single && e.Includes(tick) && e.Remedy.Last.Sub(tick).Abs() < time.Minute
 }
 
+// entrySteps returns the entry's remedy and the alternative that closes it, if it has them.
 func entrySteps(f *Facts, e health.Entry) (steps []Step) {
 	for i, step := range e.Steps(f.Spec.Name) {
 		command := Command{line: f.FormatCommand(step.Args...), tick: e.Last, listed: true}
@@ -98,11 +105,17 @@ func closingSteps(f *Facts, e health.Entry) []Step {
 // otherRemedies returns the steps of the entries that the advice does not deal with.
 func otherRemedies(f *Facts, s story, advice []Step) (steps []Step) {
 	for _, e := range f.shown.Entries {
-		if hasRemedy(f, e) && !dealsWith(f, advice[0].Command, e) && f.Replaced == nil {
+		if getsOwnStep(f, advice[0].Command, e) {
 			steps = append(steps, remedySteps(f, s, e)...)
 		}
 	}
 	return steps
+}
+
+// getsOwnStep reports whether an entry's remedy follows the advice. A job that may have been renamed gets
+// none, because a run would repeat earlier work.
+func getsOwnStep(f *Facts, advice Command, e health.Entry) bool {
+	return hasRemedy(f, e) && !dealsWith(f, advice, e) && f.Replaced == nil
 }
 
 // dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it.
@@ -120,7 +133,7 @@ func dealsWith(f *Facts, c Command, e health.Entry) bool {
 // otherTicks points to the rest of the list, if the operator asked about one tick.
 func otherTicks(f *Facts) []Step {
 	other := func(e health.Entry) bool { return e.Count > 1 || !e.Includes(f.Tick) }
-	if f.Latest || f.Health.Lock.Job == "" || !slices.ContainsFunc(f.all.Entries, other) {
+	if f.Latest || !f.hasHealth() || !slices.ContainsFunc(f.all.Entries, other) {
 		return nil
 	}
 	return []Step{f.command("why").introduce("Other ticks have unfinished work. To list it:")}
@@ -151,15 +164,17 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 
 // described reports whether the main text or a step describes an entry.
 func described(f *Facts, s story, advice Command, e health.Entry) bool {
-	switch own := e.Includes(f.Tick); {
+	own := e.Includes(f.Tick)
+	oneOpenTick := e.Open && e.Kind == health.KindMissed && e.Count == 1
+	switch {
 	case e.Kind == health.KindUnfinished: // see healthNotes and runNotes
 		return true
-	case own && e.Open && e.Kind == health.KindMissed && e.Count == 1:
+	case own && oneOpenTick:
 		return true
 	case own && e.Kind == health.KindWorkLeft && s.says(workLeft):
 		return true
 	}
-	return hasRemedy(f, e) && !dealsWith(f, advice, e) && f.Replaced == nil
+	return getsOwnStep(f, advice, e)
 }
 
 // skippedItems returns [Diagnosis.Skipped].

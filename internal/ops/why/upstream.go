@@ -27,19 +27,23 @@ func completedOverGap(f *Facts) *finding {
 	if gap == nil || gap.From.IsZero() {
 		return nil
 	}
-	if gap.To.Sub(r.Since) < time.Second || f.Tick.Sub(gap.From) < time.Second { // the stored bounds are rounded outward to seconds
+	// The stored bounds are rounded outward to seconds.
+	endsBeforeInterval := gap.To.Sub(r.Since) < time.Second
+	startsAfterTick := f.Tick.Sub(gap.From) < time.Second
+	if endsBeforeInterval || startsAfterTick {
 		return nil
 	}
 	if len(f.all.Of(gap.To).Entries) == 0 { // an operator has closed the gap
 		return nil
 	}
+	withinInterval := !gap.To.After(f.Tick) && gap.From.Sub(r.Since) > -time.Second
 	interval := f.words.Interval("the time from ", gap.From, gap.To)
 	rerun := f.forceTick()
 	rerun.tick = gap.To // it does the work of the gap's entry
 	return &finding{
 		reason: Gap, text: fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.name(), f.words.Time(r.At), interval),
 		next:  rerun.introduce(fmt.Sprintf("Rerun that period of %s first. Then run this tick again:", upstreamNames(f))),
-		final: !gap.To.After(f.Tick) && gap.From.Sub(r.Since) > -time.Second, // otherwise the gap also includes other ticks
+		final: withinInterval, // otherwise the gap also includes other ticks
 	}
 }
 
@@ -49,7 +53,8 @@ func waiting(f *Facts) *finding {
 	if f.Spec.After == "" || f.superseded() || ranWithoutTick {
 		return nil
 	}
-	switch w := f.Health.Waiting; {
+	w := f.Health.Waiting
+	switch {
 	case f.Problem != "":
 		next := f.command("status").introduce("After you correct the setting, check the job:")
 		if f.Found != nil {
