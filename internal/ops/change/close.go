@@ -17,7 +17,8 @@ import (
 // edit the lock, so it works while a run is in progress. Its error wraps the error of
 // [health.Report.CheckClose].
 func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Time) (Changed, error) {
-	name, ticks := e.Job.Spec.Name, e.describeTicks(first, last)
+	name := e.Job.Spec.Name
+	ticks := e.describeTicks(first, last)
 	if c.Records == nil {
 		return Changed{}, fmt.Errorf("cannot close %s: %s has no sort key", ticks, c.TableLabel())
 	}
@@ -25,7 +26,7 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if err = cmp.Or(err, r.MissedUnread); err != nil {
 		return Changed{}, err
 	}
-	if r.Closures == nil {
+	if r.Closures == nil { // the report has none if nothing is listed
 		all, err := c.Closures(ctx, e.Job)
 		if err != nil {
 			return Changed{}, err
@@ -36,7 +37,9 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 		r = c.WithRunsOf(ctx, e.Job, r, first)
 	}
 	err = r.CheckClose(first, last)
-	if earlier, found := r.Closures.Of(first); found && !last.After(earlier.Last) && errors.Is(err, health.ErrNothingToClose) {
+	earlier, found := r.Closures.Of(first)
+	alreadyClosed := found && !last.After(earlier.Last)
+	if alreadyClosed && errors.Is(err, health.ErrNothingToClose) {
 		text := fmt.Sprintf("%s has nothing to close: %s was %s.", name, e.describeTicks(earlier.First, earlier.Last), DescribeClosure(earlier, operator.Zone(e.Job)))
 		return Changed{Job: name, Control: events.ControlClose, Text: text}, nil
 	}
@@ -49,7 +52,8 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
-	closure.By, closure.Reason = e.By, e.Reason
+	closure.By = e.By
+	closure.Reason = e.Reason
 	if err := c.Records.Close(ctx, name, closure); err != nil {
 		return Changed{}, c.AWS.Explain(err, "dynamodb:UpdateItem", c.TableLabel())
 	}

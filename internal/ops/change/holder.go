@@ -77,18 +77,20 @@ const maxHeartbeatWait = 30 * time.Second
 // would exceed maxHeartbeatWait.
 func LivenessReason(ctx context.Context, c *operator.Client, seen control.State) (string, error) {
 	const alive = "is still sending heartbeats"
-	switch holder := health.Holder(seen, c.Now()); {
+	holder := health.Holder(seen, c.Now())
+	switch {
 	case holder == phase.Live:
 		return alive, nil
 	case holder == phase.Dead:
 		return "", nil
 	case seen.Lease/2 > maxHeartbeatWait:
 		return "may be alive: it records no heartbeat time and has a lease of " + show.Span(seen.Lease), nil
-	case !wait.For(ctx, seen.Lease/2):
+	}
+	if !wait.For(ctx, seen.Lease/2) {
 		return "", ctx.Err()
 	}
-	now, err := c.Look(ctx, seen.Job)
-	if err == nil && now.Version != seen.Version {
+	current, err := c.Look(ctx, seen.Job)
+	if err == nil && current.Version != seen.Version {
 		return alive, nil
 	}
 	return "", err
@@ -96,7 +98,8 @@ func LivenessReason(ctx context.Context, c *operator.Client, seen control.State)
 
 // PartitionOf returns the partition with the given index in the job's unfinished tick.
 func PartitionOf(s control.State, index int) (control.Partition, error) {
-	switch n := len(s.Partitions); {
+	n := len(s.Partitions)
+	switch {
 	case n == 0:
 		return control.Partition{}, fmt.Errorf("invalid --partition %d: %s has no unfinished tick with partitions", index, s.Job)
 	case index < 0 || index >= n:

@@ -15,13 +15,15 @@ var ErrTriggerOn = errors.New("its trigger is not off, deleted or bypassed")
 // CloseIncident asks the observer to close the incident of a job whose trigger is off, deleted or
 // bypasses the lock. It does not edit the lock.
 func CloseIncident(ctx context.Context, c *operator.Client, e Edit) (Changed, error) {
-	j, name := e.Job, e.Job.Spec.Name
+	j := e.Job
+	name := j.Spec.Name
 	r, err := c.Report(ctx, j)
 	if err != nil {
 		return Changed{}, err
 	}
+	triggerOn := !r.Disabled && !j.OutsideDates
 	switch {
-	case c.Records == nil, !r.Disabled && !j.OutsideDates:
+	case c.Records == nil, triggerOn:
 		return Changed{}, fmt.Errorf("cannot close the incident of %s: %w", name, ErrTriggerOn)
 	case r.Lock.Chain != nil && j.Lost == "":
 		return Changed{}, fmt.Errorf("cannot close the incident of %s: its unfinished tick continues while the trigger is off, so let it finish or use --skip first", name)
