@@ -39,7 +39,7 @@ func TestPictureOfJobs(t *testing.T) {
 	p.do(chromedp.Navigate(f.url))
 	p.until(rowOrder + `.startsWith("warehouse-sync reminders surveys")`)
 	for _, scheme := range []string{"light", "dark"} {
-		p.setViewport(1180, 460, scheme, chromedp.EmulateScale(1.5))
+		p.setViewport(1180, 420, scheme, chromedp.EmulateScale(1.5))
 		time.Sleep(200 * time.Millisecond) // wait for the repaint
 		p.screenshot("jobs-" + scheme + ".webp")
 	}
