@@ -15,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/transport/http"
+
+	"github.com/solotick/solotick/internal/base/awserr"
 )
 
 // Sentinel errors for use with [errors.Is].
@@ -187,8 +189,7 @@ func apiError(err error) smithy.APIError {
 }
 
 func conflict(err error) bool {
-	api := apiError(err)
-	return api != nil && (api.ErrorCode() == "TransactionConflictException" || api.ErrorCode() == "ReplicatedWriteConflictException")
+	return awserr.HasCode(err, "TransactionConflictException", "ReplicatedWriteConflictException")
 }
 
 // mayBeApplied reports whether a failed write may have been applied. It returns false if

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -11,9 +10,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
-	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -48,10 +47,10 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 		}})
 		r := &results[i]
 		for action, err := range map[string]error{"GetItem": get, "UpdateItem": update, "ConditionCheckItem": check, installation.ProbeTransaction: fenced} {
-			switch api, ok := errors.AsType[smithy.APIError](err); {
+			switch {
 			case err == nil:
 				r.Allowed = append(r.Allowed, action)
-			case ok && api.ErrorCode() == "AccessDeniedException":
+			case awserr.HasCode(err, "AccessDeniedException"):
 				r.Denied = append(r.Denied, action)
 			default:
 				return nil, fmt.Errorf("%s on %s: %w", action, name, err)

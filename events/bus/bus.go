@@ -30,6 +30,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 )
 
@@ -196,11 +197,11 @@ func isTransient(err error) bool {
 	if !ok {
 		return !errors.Is(err, errNoID)
 	}
-	return api.ErrorFault() == smithy.FaultServer || slices.Contains([]string{"InternalFailure", "InternalException", "ThrottlingException"}, api.ErrorCode())
+	return api.ErrorFault() == smithy.FaultServer || awserr.HasCode(err, "InternalFailure", "InternalException", "ThrottlingException")
 }
 
 func markMissingBus(err error) error {
-	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() == "ResourceNotFoundException" {
+	if awserr.HasCode(err, "ResourceNotFoundException") {
 		return errors.Join(ErrNoBus, err)
 	}
 	return err

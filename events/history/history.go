@@ -28,6 +28,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/conditional"
 )
 
 // Retention is how long an item is kept.
@@ -109,7 +110,7 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 	_, err = s.client.PutItem(ctx, &dynamodb.PutItemInput{
 		TableName: aws.String(s.table), Item: item, ConditionExpression: aws.String(condition), ExpressionAttributeNames: names,
 	})
-	if _, exists := errors.AsType[*types.ConditionalCheckFailedException](err); exists {
+	if conditional.Failed(err) {
 		return false, nil
 	}
 	if err != nil {

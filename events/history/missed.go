@@ -2,7 +2,6 @@ package history
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -10,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/conditional"
 )
 
 // missedSort sorts before every timestamp, so that a query for the newest entries does not pay for
@@ -29,10 +29,10 @@ func (s *Store) Missed(ctx context.Context, job string) (string, error) {
 
 // UpdateMissed replaces the result of [Store.Missed] with the result of change. It calls change again
 // if another writer was faster, and writes nothing if the record stays the same.
-func (s *Store) UpdateMissed(ctx context.Context, job string, change func(record string) string) (err error) {
-	for range maxUpdateAttempts {
-		var old string
-		if old, err = s.Missed(ctx, job); err != nil {
+func (s *Store) UpdateMissed(ctx context.Context, job string, change func(record string) string) error {
+	return conditional.Retry(maxUpdateAttempts, func(*conditional.Conflict) error {
+		old, err := s.Missed(ctx, job)
+		if err != nil {
 			return err
 		}
 		record := change(old)
@@ -40,18 +40,16 @@ func (s *Store) UpdateMissed(ctx context.Context, job string, change func(record
 			return nil
 		}
 		item := s.key(job, missedSort)
-		item[attrKind], item[attrDetail] = attribute.String(missedSort), attribute.String(record)
+		item[attrKind] = attribute.String(missedSort)
+		item[attrDetail] = attribute.String(record)
 		_, err = s.client.PutItem(ctx, &dynamodb.PutItemInput{
 			TableName: aws.String(s.table), Item: item, ConditionExpression: aws.String("NOT attribute_type(#detail, :string) OR #detail = :old"),
 			ExpressionAttributeNames:  map[string]string{"#detail": attrDetail},
 			ExpressionAttributeValues: map[string]types.AttributeValue{":string": attribute.String("S"), ":old": attribute.String(old)},
 		})
-		if err == nil {
-			return nil
+		if err != nil {
+			return fmt.Errorf("history: write missed ticks of job %q in table %q: %w", job, s.table, err)
 		}
-		if _, changed := errors.AsType[*types.ConditionalCheckFailedException](err); !changed {
-			break
-		}
-	}
-	return fmt.Errorf("history: write missed ticks of job %q in table %q: %w", job, s.table, err)
+		return nil
+	})
 }

@@ -64,16 +64,12 @@ type Origin struct {
 
 // event returns the event for a record's alert, without the tag.
 func (o Origin) event(r Record, action, function string, at time.Time) Event {
-	subject, reason := r.Change()
-	state := strings.NewReplacer("with an ", "", "with ", "", " ", "_").Replace(subject.String())
-	if r.test {
-		state = "test"
-	}
+	_, reason := r.Change()
 	lock := sha256.Sum256([]byte(o.Scope + "\n" + r.Job.Name)) // a lock's name can exceed a pager's limit
 	return Event{
 		Action: action, Key: fmt.Sprintf("solotick/%s/%s/%x", o.Home.AccountID, o.Home.Region, lock[:16]),
 		Job: r.Name(), Function: function, Account: o.Home.AccountID, Region: o.Home.Region,
-		State: state, Cause: cut.Middle(reason, 2*maxLine), At: at.UTC().Truncate(time.Millisecond),
+		State: r.kind().event, Cause: cut.Middle(reason, 2*maxLine), At: at.UTC().Truncate(time.Millisecond),
 		Command: o.Topic.command(r, func(line string) string { return strings.Map(inJSONString, line) }),
 		Summary: cut.Middle(plainText(r.headline()), maxSummary/4) + ": " + cut.Middle(plainText(reason), maxSummary*3/4-2),
 		Runbook: r.runbook(),

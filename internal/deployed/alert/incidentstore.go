@@ -5,13 +5,13 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -52,25 +52,31 @@ func (s Incidents) Exclusively(ctx context.Context, publish func(context.Context
 // incident since it was loaded, Change calls change again with that check's result.
 func (s Incidents) Change(ctx context.Context, lock string, loaded Incident, change func(Incident) (Incident, bool)) error {
 	const attempts = 5
-	for attempt := 1; ; attempt++ {
+	return conditional.Retry(attempts, func(previous *conditional.Conflict) error {
+		if previous != nil {
+			loaded = decodeIncident(previous.Item)
+		}
 		next, changed := change(loaded)
 		if !changed {
 			return nil
 		}
-		err := s.put(ctx, lock, next, loaded.Version)
-		if conflict, is := errors.AsType[*types.ConditionalCheckFailedException](err); is && attempt < attempts {
-			text, _ := attribute.Text(conflict.Item[attrRecord])
-			if loaded = (Incident{}); json.Unmarshal([]byte(text), &loaded) != nil {
-				loaded = Incident{}
-			}
-			loaded.Version, _ = attribute.Text(conflict.Item[attrVersion])
-			continue
-		}
-		if err != nil {
+		if err := s.put(ctx, lock, next, loaded.Version); err != nil {
 			return fmt.Errorf("save the incident of job %q in table %q: %w", next.Record.Name(), s.store.Table.Name, err)
 		}
 		return nil
+	})
+}
+
+// decodeIncident returns an item's incident. Of an invalid item, it keeps only the version, so that
+// a write can replace the item.
+func decodeIncident(item lockkit.Item) Incident {
+	var in Incident
+	text, _ := attribute.Text(item[attrRecord])
+	if json.Unmarshal([]byte(text), &in) != nil {
+		in = Incident{}
 	}
+	in.Version, _ = attribute.Text(item[attrVersion])
+	return in
 }
 
 func (s Incidents) put(ctx context.Context, lock string, in Incident, expected string) error {
@@ -95,7 +101,7 @@ func (s Incidents) Delete(ctx context.Context, in Incident) error {
 		TableName: &s.store.Table.Name, Key: s.store.Table.Key(keyPrefix+s.store.Scope, in.Record.Job.Name), ConditionExpression: new("#v = :v"),
 		ExpressionAttributeNames: map[string]string{"#v": attrVersion}, ExpressionAttributeValues: lockkit.Item{":v": attribute.String(in.Version)},
 	})
-	if _, changed := errors.AsType[*types.ConditionalCheckFailedException](err); err != nil && !changed {
+	if err != nil && !conditional.Failed(err) {
 		return fmt.Errorf("delete the incident of job %q in table %q: %w", in.Record.Name(), s.store.Table.Name, err)
 	}
 	return nil

@@ -109,48 +109,6 @@ func (t Topic) command(r Record, escape func(string) string) string {
 	return command
 }
 
-// topic returns the words that identify a record's alert, in its headline and in the runbook.
-func (r Record) topic() string {
-	switch change, _ := r.Change(); {
-	case change == withSkips:
-		return "skipped items"
-	case change == withWorkLeft:
-		return "completed with work left"
-	case change == withMissedTicks:
-		return "missed ticks"
-	case change == withDroppedData:
-		return "dropped data"
-	case change == withIgnoredError:
-		return "completed despite an error"
-	case r.test:
-		return "test"
-	case change == Bypassed:
-		return "bypasses the lock"
-	case change == closed, change == off, change == Disappeared:
-		return change.String()
-	}
-	return r.State.String()
-}
-
-func (r Record) headline() string {
-	switch topic := r.topic(); {
-	case r.test:
-		return "test alert for " + r.Name()
-	case topic == string(closed):
-		return r.Name() + " had its incident closed"
-	case topic == string(off), topic == string(r.State) && r.State != Disappeared:
-		return r.Name() + " is " + topic
-	default:
-		return r.Name() + " " + topic
-	}
-}
-
-// runbook returns the URL of the section that explains a record's alert. Deployed observers keep
-// sending these URLs, so the headings must not change.
-func (r Record) runbook() string {
-	return onCallPage + "#alert-" + strings.ReplaceAll(r.topic(), " ", "-")
-}
-
 // runbooks returns a paragraph with the runbook of each kind of alert in a batch. It has no text from
 // users, so it is not escaped, and chat clients show links.
 func runbooks(batch []Record) string {
@@ -202,20 +160,15 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 	return title, fmt.Sprintf("%s\n\n%sRun: %s\n\n%s", title, t.account+runbooks(batch), escape(t.commandLine(command)), &list)
 }
 
-func summaryOrder() []State {
-	return []State{Failing, Overdue, Disabled, Bypassed, Disappeared, off, withMissedTicks, withWorkLeft, withDroppedData, withSkips, withIgnoredError, closed, Healthy}
-}
-
 // statesOf returns the subjects of a batch's alerts, in the order of a summary. A subject that a later
 // release has stored comes first.
 func statesOf(batch []Record) (states []State) {
-	order := summaryOrder()
 	for _, r := range batch {
 		if change, _ := r.Change(); !slices.Contains(states, change) {
 			states = append(states, change)
 		}
 	}
-	slices.SortStableFunc(states, func(a, b State) int { return slices.Index(order, a) - slices.Index(order, b) })
+	slices.SortStableFunc(states, func(a, b State) int { return rank(a) - rank(b) })
 	return states
 }
 

@@ -37,10 +37,10 @@ func TestEveryAlertLinksToItsSection(t *testing.T) {
 		sections = append(sections, m[1])
 	}
 	for _, r := range everyAlert(t) {
-		topics = append(topics, r.topic())
-		link := onCallPage + "#alert-" + strings.ReplaceAll(r.topic(), " ", "-")
+		topics = append(topics, r.kind().topic)
+		link := onCallPage + "#alert-" + strings.ReplaceAll(r.kind().topic, " ", "-")
 		text, _, description := publish(t, r)
-		if line := "\nRunbook: " + link + "\n"; !strings.Contains(text, line) || !strings.Contains(description, line) || !strings.Contains(r.headline(), r.topic()) {
+		if line := "\nRunbook: " + link + "\n"; !strings.Contains(text, line) || !strings.Contains(description, line) || !strings.Contains(r.headline(), r.kind().topic) {
 			t.Errorf("want %s in the text and the chat message:\n%s\n%s", link, text, description)
 		}
 		if got := (Origin{}).event(r, Trigger, "", time.Now()).Runbook; got != link {

@@ -38,10 +38,17 @@ func declaredStates(t *testing.T) (states []State) {
 	return states
 }
 
+func summaryOrder() (states []State) {
+	for _, k := range kinds() {
+		states = append(states, k.subject)
+	}
+	return states
+}
+
 func TestEveryStateHasPlaceInSummary(t *testing.T) {
 	declared, ordered := slices.Sorted(slices.Values(declaredStates(t))), slices.Sorted(slices.Values(summaryOrder()))
 	if !slices.Equal(declared, ordered) {
-		t.Errorf("summaryOrder lists %q, want %q", ordered, declared)
+		t.Errorf("kinds lists %q, want %q", ordered, declared)
 	}
 }
 

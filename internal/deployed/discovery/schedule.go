@@ -17,6 +17,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 )
 
@@ -166,7 +167,10 @@ func OutsideDates(s *scheduler.GetScheduleOutput, now time.Time) bool {
 // isKeyError reports whether a request failed because KMS denied access to a key. It checks
 // the error message, because the error code does not identify KMS.
 func isKeyError(err error) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && slices.Contains([]string{"AccessDeniedException", "ValidationException"}, api.ErrorCode()) &&
-		(strings.Contains(api.ErrorMessage(), "kms:") || strings.Contains(api.ErrorMessage(), "KMS"))
+	api, responded := errors.AsType[smithy.APIError](err)
+	if !responded {
+		return false
+	}
+	mentionsKMS := strings.Contains(api.ErrorMessage(), "kms:") || strings.Contains(api.ErrorMessage(), "KMS")
+	return awserr.HasCode(err, "AccessDeniedException", "ValidationException") && mentionsKMS
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
@@ -116,7 +117,7 @@ func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Ti
 	if err == nil {
 		err = l.send(ctx, j, types.InvocationTypeEvent, payload)
 	}
-	if j.Adopted() && hasCode(err, denied) {
+	if j.Adopted() && awserr.HasCode(err, denied) {
 		// The job's own alert reports this. An error would raise the alarm of the whole installation.
 		l.logger.LogAttrs(ctx, slog.LevelWarn, "invocation denied", slog.String("job", j.Label), slog.String("error", err.Error()))
 		return nil
@@ -138,7 +139,7 @@ func isAboutFunction(err smithy.APIError) bool {
 
 // Denial implements [Invoker].
 func (l lambdaInvoker) Denial(ctx context.Context, j catalog.Job) string {
-	if !j.Adopted() || !hasCode(l.send(ctx, j, types.InvocationTypeDryRun, nil), denied) {
+	if !j.Adopted() || !awserr.HasCode(l.send(ctx, j, types.InvocationTypeDryRun, nil), denied) {
 		return ""
 	}
 	return deniedPrefix + fmt.Sprintf("%s to continue the tick: give the function the tag %s=%s", j.Function, installation.ContinueTag, installation.ContinueTagValue)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -109,7 +110,7 @@ func TestHistoryAndContinuationsFailSeparately(t *testing.T) {
 		e := s.yield(time.Now())
 		s.cloud.Fail("GetParametersByPath", "throttled")
 		err := s.o.OnEvent(s.Context(), e)
-		if entries, _ := s.o.History.List(s.Context(), longJob.Name, history.Query{}); !hasCode(err, "throttled") || len(entries) != 1 {
+		if entries, _ := s.o.History.List(s.Context(), longJob.Name, history.Query{}); !awserr.HasCode(err, "throttled") || len(entries) != 1 {
 			t.Errorf("without the manifest: %d entries, error %v", len(entries), err)
 		}
 		s.cloud.Fail("GetParametersByPath", "")

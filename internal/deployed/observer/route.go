@@ -17,8 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
-	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/discovery"
@@ -202,7 +202,7 @@ func (f *flush) handle(ctx context.Context, i int, in alert.Incident) error {
 		return f.incidents.Delete(ctx, in)
 	}
 	tag, err := f.tagOf(ctx, in)
-	if err != nil && !hasCode(err, denied) && (in.TagFailed == 0 || time.Since(time.UnixMilli(in.TagFailed)) < tagPatience) {
+	if err != nil && !awserr.HasCode(err, denied) && (in.TagFailed == 0 || time.Since(time.UnixMilli(in.TagFailed)) < tagPatience) {
 		return errors.Join(err, f.incidents.Change(ctx, lock, in, func(in alert.Incident) (alert.Incident, bool) {
 			first := in.TagFailed == 0
 			in.TagFailed = cmp.Or(in.TagFailed, time.Now().UnixMilli())
@@ -232,7 +232,7 @@ func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 		return "", errors.New("tags not read after repeated failures of lambda:ListTags")
 	}
 	tag, err := f.readTag(ctx, in.Function)
-	if hasCode(err, denied) { // waiting would not help, and another function may be readable
+	if awserr.HasCode(err, denied) { // waiting would not help, and another function may be readable
 		return "", err
 	}
 	return tag, countFailure(&f.tagFailures, err)
@@ -248,11 +248,6 @@ func countFailure(failures *atomic.Int32, err error) error {
 	return err
 }
 
-func hasCode(err error, code string) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && api.ErrorCode() == code
-}
-
 // readTag returns "" if the function has no such tag or no longer exists. It prefers the exact key,
 // and otherwise ignores the key's case.
 func (r *router) readTag(ctx context.Context, function string) (string, error) {
@@ -260,7 +255,7 @@ func (r *router) readTag(ctx context.Context, function string) (string, error) {
 	defer cancel()
 	home := r.topic.Home(ctx)
 	tags, err := r.tags(ctx, arn.ARN{Partition: home.Partition, Service: "lambda", Region: home.Region, AccountID: home.AccountID, Resource: "function:" + function}.String())
-	if err != nil && !hasCode(err, "ResourceNotFoundException") {
+	if err != nil && !awserr.HasCode(err, "ResourceNotFoundException") {
 		return "", fmt.Errorf("read the tags of function %s: %w", function, err)
 	}
 	for _, key := range append([]string{r.tagKey}, slices.Sorted(maps.Keys(tags))...) {

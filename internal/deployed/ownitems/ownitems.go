@@ -1,4 +1,4 @@
-// Package ownitems accesses the items that the observer keeps for itself in the lock table. Its role
+// Package ownitems accesses the observer's private items in the lock table. The observer's role
 // allows only PutItem, DeleteItem and Query on them, so they cannot use a lockkit lease.
 package ownitems
 
@@ -6,14 +6,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -70,28 +69,38 @@ func (t Table) Delete(ctx context.Context, partition, sort string) error {
 	})
 }
 
-// Query returns what [Table.Put] stored under a partition key, with consistent reads. It omits
-// invalid items, which the next Put replaces.
-func Query[T any](ctx context.Context, t Table, partition, name string) (values []T, _ error) {
+// Items returns all items of a partition key, with consistent reads. Unlike the other methods, it
+// sets no timeout and does not wrap the SDK's error.
+func (t Table) Items(ctx context.Context, partition string) ([]lockkit.Item, error) {
 	pages := dynamodb.NewQueryPaginator(t.Client, &dynamodb.QueryInput{
 		TableName: &t.Name, ConsistentRead: new(true), KeyConditionExpression: new("#pk = :pk"),
-		ExpressionAttributeNames: map[string]string{"#pk": t.PartitionKey}, ExpressionAttributeValues: lockkit.Item{":pk": attribute.String(partition)},
+		ExpressionAttributeNames:  map[string]string{"#pk": t.PartitionKey},
+		ExpressionAttributeValues: lockkit.Item{":pk": attribute.String(partition)},
 	})
+	var items []lockkit.Item
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		items = append(items, page.Items...)
+	}
+	return items, nil
+}
+
+// Query returns the values of [Table.Put] under a partition key, with consistent reads. It omits
+// invalid items, which the next Put replaces.
+func Query[T any](ctx context.Context, t Table, partition, name string) (values []T, _ error) {
 	err := t.send(ctx, func(ctx context.Context) error {
-		for pages.HasMorePages() {
-			page, err := pages.NextPage(ctx)
-			if err != nil {
-				values = nil
-				return err
-			}
-			for _, item := range page.Items {
-				var v T
-				if text, _ := attribute.Text(item[name]); json.Unmarshal([]byte(text), &v) == nil {
-					values = append(values, v)
-				}
+		items, err := t.Items(ctx, partition)
+		for _, item := range items {
+			var v T
+			text, _ := attribute.Text(item[name])
+			if json.Unmarshal([]byte(text), &v) == nil {
+				values = append(values, v)
 			}
 		}
-		return nil
+		return err
 	})
 	return values, err
 }
@@ -101,10 +110,10 @@ func (t Table) Set(ctx context.Context, key string, value any) error {
 	return t.Put(ctx, key, single, single, value)
 }
 
-// Clear deletes what [Table.Set] stored.
+// Clear deletes the value of [Table.Set].
 func (t Table) Clear(ctx context.Context, key string) error { return t.Delete(ctx, key, single) }
 
-// Get returns what [Table.Set] stored. The result is zero if the item is missing or invalid.
+// Get returns the value of [Table.Set]. The result is zero if the item is missing or invalid.
 func Get[T any](ctx context.Context, t Table, key string) (value T, _ error) {
 	values, err := Query[T](ctx, t, key, single)
 	if len(values) > 0 {
@@ -129,8 +138,9 @@ func Read[T any](ctx context.Context, t Table, key string) (value T, _ error) {
 	return value, err
 }
 
-// TakeTurn reserves an item until some time, if the previous turn ends by the time after. It reports
-// false if another instance has the turn. To move the end of a turn, pass that end as after.
+// TakeTurn starts a turn, which reserves an item for one instance until the time until. It reports
+// false if the stored turn ends later than the time after, which is usually the current time. To move
+// the end of its own turn, a caller passes the old end as after.
 func (t Table) TakeTurn(ctx context.Context, partition, sort string, after, until time.Time) (bool, error) {
 	item := t.Key(partition, sort)
 	item[attrUntil] = attribute.Number(until.UnixMilli())
@@ -141,7 +151,7 @@ func (t Table) TakeTurn(ctx context.Context, partition, sort string, after, unti
 		})
 		return err
 	})
-	if _, taken := errors.AsType[*types.ConditionalCheckFailedException](err); taken {
+	if conditional.Failed(err) {
 		return false, nil
 	}
 	return err == nil, err

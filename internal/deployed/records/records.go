@@ -26,7 +26,6 @@ package records
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -35,6 +34,7 @@ import (
 
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/deployed/health"
 )
@@ -91,20 +91,25 @@ func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l he
 // UpdateLedger replaces a ledger that the caller has read with the result of change. It calls change
 // again if another writer was faster, and writes nothing if the ledger stays the same.
 func (s *Store) UpdateLedger(ctx context.Context, job string, old health.Ledger, change func(health.Ledger) health.Ledger) error {
-	for attempt := 1; ; attempt++ {
-		l := change(old)
-		err := s.putLedger(ctx, job, old.Record, l.Record)
-		if err == nil && l.Released != old.Released {
-			return s.history.UpdateMissed(ctx, job, func(string) string { return l.Released })
+	var next health.Ledger
+	err := conditional.Retry(maxAttempts, func(previous *conditional.Conflict) error {
+		if previous != nil {
+			record, err := s.get(ctx, job, ledgerSort)
+			if err != nil {
+				return err
+			}
+			old.Record = record
 		}
-		if !isConflict(err) || attempt == maxAttempts {
-			return err
-		}
-		old.Record, err = s.get(ctx, job, ledgerSort)
-		if err != nil {
-			return err
-		}
+		next = change(old)
+		return s.putLedger(ctx, job, old.Record, next.Record)
+	})
+	if err != nil {
+		return err
 	}
+	if next.Released != old.Released {
+		return s.history.UpdateMissed(ctx, job, func(string) string { return next.Released })
+	}
+	return nil
 }
 
 func (s *Store) putLedger(ctx context.Context, job, old, record string) error {
@@ -139,7 +144,7 @@ func decodeClosures(record string) (all health.Closures) {
 // trigger, and its newest 200 closures in all.
 func (s *Store) Close(ctx context.Context, job string, c health.Closure) error {
 	c.By, c.Reason = cut.Short(c.By, maxText), cut.Short(c.Reason, maxText)
-	for attempt := 1; ; attempt++ {
+	return conditional.Retry(maxAttempts, func(*conditional.Conflict) error {
 		old, err := s.get(ctx, job, closuresSort)
 		if err != nil {
 			return err
@@ -157,10 +162,8 @@ func (s *Store) Close(ctx context.Context, job string, c health.Closure) error {
 				":old": attribute.String(old), ":new": attribute.String(string(record)),
 			},
 		})
-		if !isConflict(err) || attempt == maxAttempts {
-			return s.wrap(err, "write", job, closuresSort)
-		}
-	}
+		return s.wrap(err, "write", job, closuresSort)
+	})
 }
 
 // withClosure adds a closure, and removes the one that it repeats.
@@ -195,9 +198,4 @@ func (s *Store) wrap(err error, verb, job, sort string) error {
 		return nil
 	}
 	return fmt.Errorf("%s item %s of job %q in table %q: %w", verb, sort, job, s.table.Table, err)
-}
-
-func isConflict(err error) bool {
-	_, is := errors.AsType[*types.ConditionalCheckFailedException](err)
-	return is
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/aws/aws-lambda-go/lambdacontext"
-	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/adopt"
 	"github.com/solotick/solotick/internal/deployed/coldstart"
 	"github.com/solotick/solotick/internal/deployed/runapi"
@@ -116,8 +116,7 @@ func (i *invocation) run(do func(context.Context) (singleton.Result, error)) (re
 	ctx, cancel := context.WithDeadline(i.lambdaContext(), i.event.Deadline)
 	defer cancel()
 	res, err = do(ctx)
-	rejection, rejected := errors.AsType[smithy.APIError](err)
-	i.expired = rejected && strings.HasPrefix(rejection.ErrorCode(), "ExpiredToken")
+	i.expired = strings.HasPrefix(awserr.Code(err), "ExpiredToken")
 	return res, err
 }
 

@@ -1,9 +1,10 @@
 // Package canary tests the installation with a temporary stack of sample functions.
 //
-// A canary touches none of the user's functions, and notifies nobody: the observer recognizes the
-// samples by their names, and sends their alerts only to the canary's queue. A lock allows one
-// canary at a time. Each canary has a random ID, and records it in the lock table before it creates
-// anything, so the next canary cleans up after a killed one.
+// A canary does not touch the user's functions or publish to the alert topic. The observer recognizes
+// the samples by their names, and sends their alerts only to the canary's queue.
+//
+// A lock allows one canary at a time. Each canary records its random ID in the lock table before it
+// creates any resource, so that the next canary can clean up after a killed canary.
 //
 // Findings contain only fixed text, numbers and error codes, so that users can publish them. The
 // messages of AWS and of the functions go to the log.

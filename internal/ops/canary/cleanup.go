@@ -11,10 +11,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/observer"
+	"github.com/solotick/solotick/internal/deployed/ownitems"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -33,7 +35,7 @@ const (
 // lockName returns the lock that allows one canary at a time.
 func lockName() string { return installation.CanaryName("any", "lock") }
 
-// record says what a canary may have created. It lists the locks, because another release can have
+// record identifies a canary's stack and items. It lists the locks, because another release can have
 // other samples.
 type record struct {
 	id    string
@@ -121,18 +123,9 @@ func (c *Canary) deleteItems(ctx context.Context, key string) error {
 	return err
 }
 
-func (c *Canary) query(ctx context.Context, key string) (items []lockkit.Item, _ error) {
-	for pages := dynamodb.NewQueryPaginator(c.db, &dynamodb.QueryInput{
-		TableName: new(installation.Name), ConsistentRead: new(true),
-		KeyConditionExpression: new(partitionKey + " = :key"), ExpressionAttributeValues: lockkit.Item{":key": attribute.String(key)},
-	}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			return nil, err
-		}
-		items = append(items, page.Items...)
-	}
-	return items, nil
+func (c *Canary) query(ctx context.Context, key string) ([]lockkit.Item, error) {
+	table := ownitems.Table{Client: c.db, Name: installation.Name, PartitionKey: partitionKey, SortKey: sortKey}
+	return table.Items(ctx, key)
 }
 
 // release frees the lock, and deletes its item unless another canary holds it.
@@ -148,7 +141,7 @@ func (c *Canary) release(ctx context.Context, held *lockkit.Lease) error {
 		TableName: new(installation.Name), Key: key, ConditionExpression: new("attribute_not_exists(#owner) OR #owner = :own"),
 		ExpressionAttributeNames: map[string]string{"#owner": lockkit.AttrOwner}, ExpressionAttributeValues: lockkit.Item{":own": attribute.String(held.Owner())},
 	})
-	if _, taken := errors.AsType[*types.ConditionalCheckFailedException](err); taken {
+	if conditional.Failed(err) {
 		return nil
 	}
 	return err

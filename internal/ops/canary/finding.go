@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/ops/check"
 )
 
@@ -50,12 +51,7 @@ func quoteCode(code string) string {
 }
 
 // codeOf is like [quoteCode] for the code of an AWS error.
-func codeOf(err error) string {
-	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		return quoteCode(api.ErrorCode())
-	}
-	return ""
-}
+func codeOf(err error) string { return quoteCode(awserr.Code(err)) }
 
 // finding converts the result of a step, and logs the text that the finding must omit.
 func (c *Canary) finding(s step, seen string, err error) check.Finding {

@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
@@ -128,23 +129,16 @@ func readFailed(part string, err error, action string) Finding {
 }
 
 func isDenied(err error) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && (strings.HasPrefix(api.ErrorCode(), "AccessDenied") || api.ErrorCode() == "UnauthorizedOperation")
+	code := awserr.Code(err)
+	return strings.HasPrefix(code, "AccessDenied") || code == "UnauthorizedOperation"
 }
 
 // isPlayground reports whether `solotick up` rejected an operation that it does not emulate.
-func isPlayground(err error) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && api.ErrorCode() == local.NotEmulated
-}
+func isPlayground(err error) bool { return awserr.HasCode(err, local.NotEmulated) }
 
 // isMissing reports whether err means that a resource does not exist.
 func isMissing(err error) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	if !ok {
-		return false
-	}
-	code := api.ErrorCode()
+	code := awserr.Code(err)
 	return strings.HasPrefix(code, "ResourceNotFound") || strings.HasPrefix(code, "NoSuchEntity") || strings.HasSuffix(code, "NonExistentQueue") || code == "QueueDoesNotExist"
 }
 

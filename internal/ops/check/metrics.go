@@ -16,6 +16,7 @@ import (
 	logtypes "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/ops/logfilter"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -181,7 +182,7 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 
 func isUnknownOperation(err error) bool {
 	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && (api.ErrorCode() == "UnknownOperationException" || api.ErrorCode() == "InvalidAction" || strings.HasPrefix(api.ErrorMessage(), "Unknown action"))
+	return ok && (awserr.HasCode(err, "UnknownOperationException", "InvalidAction") || strings.HasPrefix(api.ErrorMessage(), "Unknown action"))
 }
 
 // checkMetric waits for the scheduled test run to appear in the Runs metric.

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 
+	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/internal/check/permission"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -168,7 +169,7 @@ func (s *Stack) deleteItem(ctx context.Context, name string) error {
 		in.ConditionExpression, in.ExpressionAttributeNames = aws.String("attribute_not_exists(#owner)"), map[string]string{"#owner": lockkit.AttrOwner}
 	}
 	_, err := s.AWS.DynamoDB.DeleteItem(ctx, in)
-	if _, held := errors.AsType[*types.ConditionalCheckFailedException](err); held {
+	if conditional.Failed(err) {
 		return nil // another `solotick check` has just acquired the lock
 	}
 	return err

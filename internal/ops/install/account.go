@@ -8,10 +8,8 @@ package install
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -23,7 +21,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
-	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -79,10 +76,4 @@ func (a *Account) withRemedy(err error, command string) error {
 
 func (a *Account) logf(format string, args ...any) {
 	fmt.Fprintln(a.log, show.Clean(fmt.Sprintf(format, args...)))
-}
-
-// hasCode reports whether err is an AWS error with one of the codes.
-func hasCode(err error, codes ...string) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && slices.Contains(codes, api.ErrorCode())
 }

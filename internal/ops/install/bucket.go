@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 )
 
@@ -29,7 +30,7 @@ func (a *Account) upload(ctx context.Context, bucket string, code Code) error {
 		if err == nil {
 			return nil
 		}
-		if !hasCode(err, "OperationAborted", "NoSuchBucket") || bucket != a.defaultBucket() || time.Now().After(deadline) {
+		if !awserr.HasCode(err, "OperationAborted", "NoSuchBucket") || bucket != a.defaultBucket() || time.Now().After(deadline) {
 			return fmt.Errorf("cannot use bucket %s: %w\nUse --bucket to select an existing bucket in %s", bucket, err, a)
 		}
 		if !wait.For(ctx, maxPollInterval) {
@@ -40,14 +41,14 @@ func (a *Account) upload(ctx context.Context, bucket string, code Code) error {
 
 func (a *Account) uploadOnce(ctx context.Context, bucket string, code Code) error {
 	_, err := a.buckets.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &bucket, ExpectedBucketOwner: &a.caller.AccountID})
-	if hasCode(err, "NotFound", "NoSuchBucket") && bucket == a.defaultBucket() {
+	if awserr.HasCode(err, "NotFound", "NoSuchBucket") && bucket == a.defaultBucket() {
 		in := &s3.CreateBucketInput{Bucket: &bucket} // private and encrypted by default
 		if a.region != "us-east-1" {
 			in.CreateBucketConfiguration = &types.CreateBucketConfiguration{LocationConstraint: types.BucketLocationConstraint(a.region)}
 		}
 		_, err = a.buckets.CreateBucket(ctx, in)
 	}
-	if err != nil && !hasCode(err, "BucketAlreadyOwnedByYou") {
+	if err != nil && !awserr.HasCode(err, "BucketAlreadyOwnedByYou") {
 		return err
 	}
 	for key, content := range code.objects() {

@@ -19,6 +19,7 @@ import (
 	iamtypes "github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
@@ -177,7 +178,7 @@ func TestInstallToleratesTransientErrors(t *testing.T) {
 				injected = true
 				return apiError(c.code, "")
 			}
-			if err := f.install(f.Context(), Options{}); !injected || hasCode(err, c.code) != c.fails {
+			if err := f.install(f.Context(), Options{}); !injected || awserr.HasCode(err, c.code) != c.fails {
 				f.Fatalf("%+v: got %v, injected %t", c, err, injected)
 			}
 			if !c.fails {

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
@@ -68,7 +69,7 @@ func (p *Plan) planKey(ctx context.Context) error {
 	}
 	current, _, err := p.account.tableKey(ctx)
 	switch {
-	case hasCode(err, "ResourceNotFoundException"):
+	case awserr.HasCode(err, "ResourceNotFoundException"):
 	case err != nil:
 		return err
 	case keeps:
@@ -138,7 +139,7 @@ func (a *Account) applyKey(ctx context.Context, key string) error {
 			a.logf("Changing the key of table %s", installation.Name)
 			_, err := a.tables.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: aws.String(installation.Name), SSESpecification: spec})
 			requested = err == nil || isAlreadyEncrypted(err)
-			if !requested && !hasCode(err, "ResourceInUseException") {
+			if !requested && !awserr.HasCode(err, "ResourceInUseException") {
 				return fmt.Errorf("the stack is deployed, but the lock table still has its previous key: %w", err)
 			}
 		}
@@ -151,5 +152,5 @@ func (a *Account) applyKey(ctx context.Context, key string) error {
 
 // isAlreadyEncrypted reports whether a change was unnecessary, because DescribeTable was stale.
 func isAlreadyEncrypted(err error) bool {
-	return hasCode(err, "ValidationException") && strings.Contains(err.Error(), "already encrypted")
+	return awserr.HasCode(err, "ValidationException") && strings.Contains(err.Error(), "already encrypted")
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	"golang.org/x/mod/semver"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
@@ -209,7 +210,7 @@ func TestRejectedKeyChangeIsReportedAndRetried(t *testing.T) {
 	withFake(t, func(f *fake) {
 		f.installReleased(true)
 		f.rejectChange = apiError("LimitExceededException", "Encryption mode changes are limited")
-		if err := f.install(f.Context(), setting(installation.TableKey, keyA)); !hasCode(err, "LimitExceededException") {
+		if err := f.install(f.Context(), setting(installation.TableKey, keyA)); !awserr.HasCode(err, "LimitExceededException") {
 			f.Errorf("got %v, want DynamoDB's error", err)
 		}
 		f.rejectChange = nil

@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"golang.org/x/mod/semver"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
@@ -188,7 +189,7 @@ func (p *Plan) probes() bool {
 func (a *Account) hasTable(ctx context.Context) (bool, error) {
 	name := aws.String(installation.Name)
 	out, err := a.tables.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: name})
-	if hasCode(err, "ResourceNotFoundException") {
+	if awserr.HasCode(err, "ResourceNotFoundException") {
 		return false, nil
 	}
 	if err != nil {

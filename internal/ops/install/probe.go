@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
@@ -95,7 +96,7 @@ func (a *Account) probe(ctx context.Context, function string, ownOnly bool) erro
 // cannotInvoke reports whether the user lacks lambda:InvokeFunction. Lambda returns the same code
 // while it cannot assume the function's new role.
 func cannotInvoke(err error) bool {
-	return hasCode(err, "AccessDeniedException") && !strings.Contains(err.Error(), "cannot be assumed")
+	return awserr.HasCode(err, "AccessDeniedException") && !strings.Contains(err.Error(), "cannot be assumed")
 }
 
 // effectOf describes what jobs lose without an optional action. It returns "" for an action that

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/shell"
@@ -70,7 +71,7 @@ func (a *Account) failure(s stack) error {
 // isValidationError reports whether err is a ValidationError that contains text.
 // CloudFormation uses this code for many unrelated errors.
 func isValidationError(err error, text string) bool {
-	return hasCode(err, "ValidationError") && strings.Contains(err.Error(), text)
+	return awserr.HasCode(err, "ValidationError") && strings.Contains(err.Error(), text)
 }
 
 func (a *Account) describe(ctx context.Context, name string) (stack, error) {
@@ -147,7 +148,7 @@ func (a *Account) follow(ctx context.Context, before stack, op operation) (stack
 	a.newEvents(ctx, before, seen)
 	token := "solotick-" + rand.Text() // lets CloudFormation recognize the SDK's retries
 	id, err := op.start(&token)
-	if err != nil && !hasCode(err, "TokenAlreadyExistsException") { // the SDK retried a request that had succeeded
+	if err != nil && !awserr.HasCode(err, "TokenAlreadyExistsException") { // the SDK retried a request that had succeeded
 		return before, err
 	}
 	known := stack{name: before.name, id: cmp.Or(before.id, id)}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
@@ -78,9 +79,9 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 		return fmt.Errorf("delete old layer versions: %w", err)
 	}
 	switch err := a.deleteBucket(ctx); {
-	case hasCode(err, "BucketNotEmpty", "AccessDenied"):
+	case awserr.HasCode(err, "BucketNotEmpty", "AccessDenied"):
 		a.logf("Bucket %s was not deleted: %v", a.defaultBucket(), err)
-	case err != nil && !hasCode(err, "NoSuchBucket"):
+	case err != nil && !awserr.HasCode(err, "NoSuchBucket"):
 		return fmt.Errorf("delete bucket %s: %w", a.defaultBucket(), err)
 	}
 	if s.id == "" {
@@ -135,7 +136,7 @@ func (a *Account) policyUsers(ctx context.Context) (users []string, err error) {
 	policy := a.arn("iam", "", "policy/"+installation.Policy(a.region))
 	for pages := iam.NewListEntitiesForPolicyPaginator(a.policies, &iam.ListEntitiesForPolicyInput{PolicyArn: &policy}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
-		if hasCode(err, "NoSuchEntity") {
+		if awserr.HasCode(err, "NoSuchEntity") {
 			break
 		}
 		if err != nil {
@@ -160,7 +161,7 @@ func (a *Account) deleteLayers(ctx context.Context) error {
 	var all []types.LayerVersionsListItem
 	for pages := lambda.NewListLayerVersionsPaginator(a.functions, &lambda.ListLayerVersionsInput{LayerName: name}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
-		if hasCode(err, "ResourceNotFoundException") {
+		if awserr.HasCode(err, "ResourceNotFoundException") {
 			break
 		}
 		if err != nil {
