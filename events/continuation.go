@@ -44,7 +44,9 @@ func (t Tick) continuationMarker() map[string]int {
 }
 
 func (t Tick) checkPartition() error {
-	if !t.Partitioned && t.Partition == 0 || t.Partitioned && t.Partition >= 0 && t.Source == KindContinuation {
+	noPartition := !t.Partitioned && t.Partition == 0
+	validPartition := t.Partitioned && t.Partition >= 0 && t.Source == KindContinuation
+	if noPartition || validPartition {
 		return nil
 	}
 	return &InputError{

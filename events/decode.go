@@ -133,7 +133,8 @@ func decodeSchedule(f fields, now time.Time) (Tick, error) {
 	if !ok || err != nil || n < 1 || attempt != strconv.Itoa(n) {
 		return Tick{}, &InputError{Got: "attempt is " + describeValue(f["attempt"]), Want: `a positive integer in a string, such as "1"`, Fix: fixSchedule}
 	}
-	t.Source, t.Attempt = KindSchedule, n
+	t.Source = KindSchedule
+	t.Attempt = n
 	return t, nil
 }
 
@@ -168,7 +169,8 @@ func decodeRule(f fields, now time.Time) (Tick, error) {
 
 // decodeDelivery parses a delivery's due time and ID.
 func decodeDelivery(f fields, at, id string, now time.Time) (t Tick, err error) {
-	if t.Time, err = decodeTime(f, at, now); err != nil {
+	t.Time, err = decodeTime(f, at, now)
+	if err != nil {
 		return Tick{}, err
 	}
 	s, ok := stringValue(f[id])
@@ -194,7 +196,8 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 		}
 	}
 	if raw, ok := f[rerunField]; ok {
-		if t.Rerun, _ = stringValue(raw); t.Rerun == "" {
+		t.Rerun, _ = stringValue(raw)
+		if t.Rerun == "" {
 			return Tick{}, &InputError{Got: rerunField + " is " + describeValue(raw), Want: "a non-empty string", Fix: "correct or omit " + rerunField}
 		}
 	}
@@ -256,7 +259,7 @@ func rejectUnknown(f fields, known ...string) error {
 	return bad
 }
 
-func numeric(c byte) bool { return c == '-' || c >= '0' && c <= '9' }
+func numeric(c byte) bool { return c == '-' || (c >= '0' && c <= '9') }
 
 func has(f fields, name string) bool { _, ok := f[name]; return ok }
 

@@ -132,7 +132,8 @@ func checkTime(what string, at, now time.Time) error {
 		bad.Want = "a time after 1970-01-01T00:00:00Z"
 		bad.Fix = "use the job's due time; if this is the console's sample event, edit its time"
 	case at.Nanosecond()%int(time.Millisecond) != 0:
-		bad.Want, bad.Fix = "whole milliseconds", "truncate the time to milliseconds"
+		bad.Want = "whole milliseconds"
+		bad.Fix = "truncate the time to milliseconds"
 	case at.Sub(now) > MaxAhead:
 		bad.Got += " and now is " + now.UTC().Format(time.RFC3339)
 		bad.Want = fmt.Sprintf("a time at most %s after now, because completing a future tick would skip all earlier ticks", MaxAhead)
@@ -154,12 +155,16 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 	at := t.Time.UTC().Format(time.RFC3339Nano)
 	switch t.Source {
 	case KindSchedule:
-		form["tick"], form["execution_id"], form["attempt"] = at, t.ID, strconv.Itoa(t.Attempt)
+		form["tick"] = at
+		form["execution_id"] = t.ID
+		form["attempt"] = strconv.Itoa(t.Attempt)
 	case KindContinuation:
-		form["tick"], form[ContinuationField] = at, t.continuationMarker()
+		form["tick"] = at
+		form[ContinuationField] = t.continuationMarker()
 	case KindRule:
 		form["source"], form["detail-type"] = "aws.events", "Scheduled Event"
-		form["time"], form["id"] = at, t.ID
+		form["time"] = at
+		form["id"] = t.ID
 	default:
 		if !t.Time.IsZero() {
 			form["tick"] = at

@@ -23,7 +23,8 @@ func main() {
 	client := wiring.Client()
 	app, err := wiring.Load(client, nil)
 	if data := os.Getenv(installation.ProbeVariable); data != "" && err == nil {
-		lambda.Start(probe{client, app.Locks.Table(), data, app.Bus, sns.NewFromConfig(app.AWS)}.handle)
+		p := probe{client: client, locks: app.Locks.Table(), data: data, bus: app.Bus, topics: sns.NewFromConfig(app.AWS)}
+		lambda.Start(p.handle)
 		return
 	}
 	if err != nil {

@@ -34,7 +34,8 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 			results[i] = p.publish(ctx, name)
 			continue
 		}
-		key, remove := probeKey(name), aws.String("REMOVE probe")
+		key := probeKey(name)
+		remove := aws.String("REMOVE probe")
 		_, get := p.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &p.locks, Key: key})
 		_, update := p.client.UpdateItem(ctx, &dynamodb.UpdateItemInput{TableName: &p.locks, Key: key, UpdateExpression: remove})
 		_, check := p.client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{{
@@ -56,12 +57,14 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 				return nil, fmt.Errorf("%s on %s: %w", action, name, err)
 			}
 		}
-		switch {
-		case update != nil:
+		if update != nil {
 			r.Reason = update.Error()
-		case p.bus.Publish(ctx, events.RunStarted{Header: events.Header{Job: "probe", At: time.Now()}}) == nil:
+			continue
+		}
+		err := p.bus.Publish(ctx, events.RunStarted{Header: events.Header{Job: "probe", At: time.Now()}})
+		if err == nil {
 			r.Allowed = append(r.Allowed, installation.ProbeEvents)
-		default:
+		} else {
 			r.Denied = append(r.Denied, installation.ProbeEvents)
 		}
 	}

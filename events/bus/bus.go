@@ -83,10 +83,12 @@ func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, MaxTime, fmt.Errorf("bus: timed out after %s", MaxTime))
 	defer cancel()
-	missing, causes := 0, []error(nil)
+	missing := 0
+	var causes []error
 	for _, batch := range batches(entries) {
 		n, err := b.deliver(ctx, batch)
-		missing, causes = missing+n, append(causes, err)
+		missing += n
+		causes = append(causes, err)
 	}
 	if err := errors.Join(causes...); err != nil {
 		return &PublishError{Bus: b.name, Missing: missing, Of: len(details), Err: err}
@@ -122,13 +124,15 @@ func (b *Bus) encode(details []events.Detail) ([]types.PutEventsRequestEntry, er
 // limits the length of every string.
 func batches(entries []types.PutEventsRequestEntry) [][]types.PutEventsRequestEntry {
 	var all [][]types.PutEventsRequestEntry
-	first, bytes := 0, 0
+	first := 0
+	bytes := 0
 	for i, e := range entries {
 		// EventBridge counts 14 bytes for the time, plus the UTF-8 length of the strings.
 		n := 14 + len(*e.Source) + len(*e.DetailType) + len(*e.Detail)
 		if i > first && (i-first == maxEntries || bytes+n >= maxBytes) {
 			all = append(all, entries[first:i])
-			first, bytes = i, 0
+			first = i
+			bytes = 0
 		}
 		bytes += n
 	}
@@ -151,9 +155,11 @@ func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry
 			switch {
 			case err == nil:
 			case isTransient(err):
-				retry, transient = append(retry, entries[i]), err
+				retry = append(retry, entries[i])
+				transient = err
 			default:
-				missing, permanent = missing+1, markMissingBus(err)
+				missing++
+				permanent = markMissingBus(err)
 			}
 		}
 		if permanent != nil {

@@ -74,7 +74,10 @@ func New(client *dynamodb.Client, c Config) (*Store, error) {
 	if c.SortKey == "" {
 		return nil, fmt.Errorf("history: invalid configuration for table %q: SortKey is required, because history can be stored only in a table with a sort key", c.Table)
 	}
-	return &Store{client: client, table: c.Table, partition: c.PartitionKey, sort: c.SortKey, expiry: c.TTLAttribute, retention: cmp.Or(c.Retention, Retention)}, nil
+	return &Store{
+		client: client, table: c.Table, partition: c.PartitionKey, sort: c.SortKey,
+		expiry: c.TTLAttribute, retention: cmp.Or(c.Retention, Retention),
+	}, nil
 }
 
 func (s *Store) key(job, sort string) map[string]types.AttributeValue {
@@ -96,7 +99,9 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 	}
 	h := e.Detail.About()
 	item := s.key(h.Job, sortKey(e))
-	item[attrKind], item[attrID], item[attrDetail] = attribute.String(e.Detail.DetailType()), attribute.String(e.ID), attribute.String(string(detail))
+	item[attrKind] = attribute.String(e.Detail.DetailType())
+	item[attrID] = attribute.String(e.ID)
+	item[attrDetail] = attribute.String(string(detail))
 	if s.expiry != "" {
 		item[s.expiry] = attribute.Number(time.Now().Add(s.retention).Unix())
 	}
@@ -205,7 +210,8 @@ func (s *Store) All(ctx context.Context, job string, q Query) iter.Seq2[Entry, e
 					continue
 				}
 				entries++
-				if !yield(e, err) || err != nil || entries == q.Limit {
+				wanted := yield(e, err)
+				if !wanted || err != nil || entries == q.Limit {
 					return
 				}
 			}
@@ -231,7 +237,8 @@ func (s *Store) query(job string, q Query) *dynamodb.QueryInput {
 		}
 		*in.KeyConditionExpression += " AND #sk BETWEEN :from AND :to"
 		in.ExpressionAttributeNames["#sk"] = s.sort
-		in.ExpressionAttributeValues[":from"], in.ExpressionAttributeValues[":to"] = attribute.String(from), attribute.String(to)
+		in.ExpressionAttributeValues[":from"] = attribute.String(from)
+		in.ExpressionAttributeValues[":to"] = attribute.String(to)
 	}
 	if q.Limit > 0 { // avoid paying for a full 1 MB page
 		in.Limit = aws.Int32(int32(min(q.Limit, 1000) + 1)) // one extra for the monitoring item

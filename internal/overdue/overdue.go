@@ -123,10 +123,14 @@ type Job struct {
 func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
 	j := Job{Name: spec.Name, Schedule: spec.Schedule, TimeZone: spec.TimeZone, Takes: Takes(spec, window).Seconds(), Disabled: disabled, Window: window.Seconds()}
 	if spec.FinishWithin > 0 {
-		j.FinishWithin, j.Lease, j.MaxAge = spec.FinishWithin.Seconds(), spec.Lease.Seconds(), spec.MaxAge.Seconds()
+		j.FinishWithin = spec.FinishWithin.Seconds()
+		j.Lease = spec.Lease.Seconds()
+		j.MaxAge = spec.MaxAge.Seconds()
 	}
 	if spec.After != "" {
-		j.After, j.Due, j.Schedule = spec.After, spec.Schedule, "after("+spec.After+")"
+		j.After = spec.After
+		j.Due = spec.Schedule
+		j.Schedule = "after(" + spec.After + ")"
 		j.CatchUp = spec.CatchUp.Seconds()
 	}
 	return j
@@ -136,7 +140,10 @@ func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
 func (j Job) Spec() job.Spec {
 	spec := job.Spec{Name: j.Name, FinishWithin: seconds(j.FinishWithin), Lease: seconds(j.Lease), MaxAge: seconds(j.MaxAge)}
 	if j.After != "" {
-		spec.After, spec.Schedule, spec.TimeZone, spec.CatchUp = j.After, j.Due, j.TimeZone, seconds(j.CatchUp)
+		spec.After = j.After
+		spec.Schedule = j.Due
+		spec.TimeZone = j.TimeZone
+		spec.CatchUp = seconds(j.CatchUp)
 	}
 	return spec
 }

@@ -15,14 +15,15 @@ func (r Record) failsAgain(o Observation, now time.Time) bool {
 	// The lock item shows a skip even if its event was lost.
 	if g := o.Lock.Gap; g != nil && !g.From.IsZero() {
 		reported := time.UnixMilli(r.CauseTick)
-		if reported.After(g.From) && !reported.After(g.To) && tick.After(g.To) {
+		reportedTickSkipped := reported.After(g.From) && !reported.After(g.To)
+		if reportedTickSkipped && tick.After(g.To) {
 			return true
 		}
 	}
 	resumed, edited := o.Interventions()
-	return slices.ContainsFunc([]int64{r.Paused, resumed.UnixMilli(), edited.UnixMilli()}, func(acted int64) bool {
-		return r.Cause < acted && acted < at.UnixMilli()
-	})
+	actions := []int64{r.Paused, resumed.UnixMilli(), edited.UnixMilli()}
+	betweenProblems := func(acted int64) bool { return r.Cause < acted && acted < at.UnixMilli() }
+	return slices.ContainsFunc(actions, betweenProblems)
 }
 
 // withCause stores the evidence of the problem that the record reports.
@@ -31,6 +32,7 @@ func (r Record) withCause(o Observation, now time.Time) Record {
 	if at.IsZero() {
 		at = now
 	}
-	r.Cause, r.CauseTick = at.UnixMilli(), max(tick.UnixMilli(), 0)
+	r.Cause = at.UnixMilli()
+	r.CauseTick = max(tick.UnixMilli(), 0)
 	return r
 }

@@ -149,7 +149,10 @@ func (r Record) Next(o Observation, now time.Time) Record {
 	if next.subject == closed { // any other news follows at the next check
 		return next
 	}
-	return next.withNotices(o, r, now).withMissed(o, r.State, now).withItems(o, r.State, now).withDates(o, r, now)
+	next = next.withNotices(o, r, now)
+	next = next.withMissed(o, r.State, now)
+	next = next.withItems(o, r.State, now)
+	return next.withDates(o, r, now)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

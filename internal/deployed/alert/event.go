@@ -50,8 +50,11 @@ type Event struct {
 // Home returns an ARN in the observer's account and Region. It prefers the observer's own ARN,
 // because the topic may belong to another account.
 func (t Topic) Home(ctx context.Context) arn.ARN {
-	invocation, _ := lambdacontext.FromContext(ctx)
-	home, _ := arn.Parse(cmp.Or(cmp.Or(invocation, &lambdacontext.LambdaContext{}).InvokedFunctionArn, t.ARN))
+	var own string
+	if invocation, _ := lambdacontext.FromContext(ctx); invocation != nil {
+		own = invocation.InvokedFunctionArn
+	}
+	home, _ := arn.Parse(cmp.Or(own, t.ARN)) // zero for a local topic
 	return home
 }
 
@@ -67,12 +70,18 @@ func (o Origin) event(r Record, action, function string, at time.Time) Event {
 	_, reason := r.Change()
 	lock := sha256.Sum256([]byte(o.Scope + "\n" + r.Job.Name)) // a lock's name can exceed a pager's limit
 	return Event{
-		Action: action, Key: fmt.Sprintf("solotick/%s/%s/%x", o.Home.AccountID, o.Home.Region, lock[:16]),
-		Job: r.Name(), Function: function, Account: o.Home.AccountID, Region: o.Home.Region,
-		State: r.kind().event, Cause: cut.Middle(reason, 2*maxLine), At: at.UTC().Truncate(time.Millisecond),
-		Command: o.Topic.command(r, func(line string) string { return strings.Map(inJSONString, line) }),
-		Summary: cut.Middle(plainText(r.headline()), maxSummary/4) + ": " + cut.Middle(plainText(reason), maxSummary*3/4-2),
-		Runbook: r.runbook(),
+		Action:   action,
+		Key:      fmt.Sprintf("solotick/%s/%s/%x", o.Home.AccountID, o.Home.Region, lock[:16]),
+		Job:      r.Name(),
+		Function: function,
+		Account:  o.Home.AccountID,
+		Region:   o.Home.Region,
+		State:    r.kind().event,
+		Cause:    cut.Middle(reason, 2*maxLine),
+		At:       at.UTC().Truncate(time.Millisecond),
+		Command:  o.Topic.command(r, func(line string) string { return strings.Map(inJSONString, line) }),
+		Summary:  cut.Middle(plainText(r.headline()), maxSummary/4) + ": " + cut.Middle(plainText(reason), maxSummary*3/4-2),
+		Runbook:  r.runbook(),
 	}
 }
 
@@ -92,5 +101,7 @@ func inJSONString(r rune) rune {
 // plainText makes text safe for an input transformer, which does not escape values. It also
 // replaces angle brackets, which mark the transformer's variables.
 func plainText(text string) string {
-	return strings.NewReplacer("'", "", "`", "", "<", "(", ">", ")").Replace(strings.Map(inJSONString, strings.ReplaceAll(text, `\"`, `"`)))
+	text = strings.ReplaceAll(text, `\"`, `"`) // otherwise the backslash would become a slash
+	text = strings.Map(inJSONString, text)
+	return strings.NewReplacer("'", "", "`", "", "<", "(", ">", ")").Replace(text)
 }

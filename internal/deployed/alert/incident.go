@@ -61,16 +61,18 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	if u.At.UnixMilli() < in.Changed {
 		return in, false
 	}
-	r, id := u.After, ""
+	r := u.After
+	id := "" // only an alert has one
 	switch {
 	case u.Alerts:
 		id = u.id()
-	case !in.Open && u.hasProblem():
-	case in.Open && r.State == Healthy:
-		if r = in.catchUp(u); r.State != Healthy {
+	case !in.Open && u.hasProblem(): // queue the missing trigger
+	case in.Open && r.State == Healthy: // queue the missing resolve, after the incident's own recovery
+		r = in.catchUp(u)
+		if r.State != Healthy {
 			return in, false
 		}
-	default:
+	default: // the incident agrees with the job's health
 		changed := in.Last != ""
 		in.Last = ""
 		return in, changed
@@ -78,7 +80,7 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	in.Changed = u.At.UnixMilli()
 	in.Function = cmp.Or(u.Function, in.Function)
 	in.Record.Job = r.Job
-	if id != "" && id == in.Last {
+	if id != "" && id == in.Last { // an earlier check has queued this alert
 		return in, true
 	}
 	in.Last = id
@@ -100,10 +102,13 @@ func (in Incident) catchUp(u Update) Record {
 
 // action returns the action of the event for a record's alert.
 func (in Incident) action(r Record) string {
-	switch subject, _ := r.Change(); {
+	subject, _ := r.Change()
+	onlyNews := subject != r.State // such as skipped items
+	removedWithoutIncident := r.State == Disappeared && !in.Open
+	switch {
 	case subject == closed:
 		return Resolve
-	case subject != r.State, r.State == Disappeared && !in.Open:
+	case onlyNews, removedWithoutIncident:
 		return Notice
 	case r.State == Healthy, r.State == Disappeared: // a removed job cannot recover
 		return Resolve
@@ -152,13 +157,17 @@ func (u Update) id() string {
 }
 
 // enqueue adds an event. A trigger replaces the unsent triggers and resolves, so that a backlog
-// cannot delay a current problem. If the list is full, the oldest notice is dropped.
+// cannot delay a current problem. A resolve replaces an unsent resolve. If the list is full, the
+// oldest notice is dropped.
 func enqueue(unsent []Event, e Event) []Event {
-	unsent = append(slices.DeleteFunc(slices.Clone(unsent), func(old Event) bool {
+	replaced := func(old Event) bool {
 		return old.Action != Notice && (e.Action == Trigger || e.Action == old.Action)
-	}), e)
-	if i := slices.IndexFunc(unsent, func(e Event) bool { return e.Action == Notice }); len(unsent) > maxUnsent {
-		return slices.Delete(unsent, i, i+1)
+	}
+	unsent = slices.DeleteFunc(slices.Clone(unsent), replaced)
+	unsent = append(unsent, e)
+	if len(unsent) > maxUnsent {
+		oldest := slices.IndexFunc(unsent, func(e Event) bool { return e.Action == Notice })
+		return slices.Delete(unsent, oldest, oldest+1)
 	}
 	return unsent
 }
@@ -168,7 +177,10 @@ func (in Incident) Due(now time.Time) (due []Event) {
 	held := now.UnixMilli() < in.Hold
 	for _, e := range in.Unsent {
 		if e.Action == Notice || !held {
-			due, held = append(due, e), held || e.Action != Notice
+			due = append(due, e)
+		}
+		if e.Action != Notice {
+			held = true
 		}
 	}
 	return due
@@ -187,7 +199,8 @@ func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) 
 	if e.Action == Resolve {
 		in.Tag = nil
 	}
-	if e.Action != Notice && (len(in.Unsent) > 0 || now.Sub(e.At) > eventSpacing) {
+	backlog := len(in.Unsent) > 0 || now.Sub(e.At) > eventSpacing
+	if e.Action != Notice && backlog {
 		in.Hold = now.Add(eventSpacing).UnixMilli()
 	}
 	return in
@@ -195,16 +208,22 @@ func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) 
 
 // Idle reports whether the incident can be deleted.
 func (in Incident) Idle(now time.Time) bool {
-	return !in.Open && len(in.Unsent) == 0 && now.Sub(time.UnixMilli(max(in.Changed, in.Hold))) > keepIdle
+	lastActive := time.UnixMilli(max(in.Changed, in.Hold))
+	return !in.Open && len(in.Unsent) == 0 && now.Sub(lastActive) > keepIdle
 }
 
 // Test returns a test alert for a job's route, its trigger, and an incident that resolves the trigger
 // later. Each test has a new key, so it never affects the job's own incident.
 // An empty job tests the route of untagged jobs.
 func (o Origin) Test(job, function, tag string, now time.Time) (Record, Event, Incident) {
-	r := Record{Job: overdue.Job{Name: "test/" + rand.Text(), Label: cmp.Or(job, "untagged jobs")}, test: true, Reason: "no action is needed; the tag is " + cmp.Or(tag, "missing")}
+	r := Record{
+		Job:    overdue.Job{Name: "test/" + rand.Text(), Label: cmp.Or(job, "untagged jobs")},
+		Reason: "no action is needed; the tag is " + cmp.Or(tag, "missing"),
+		test:   true,
+	}
 	trigger := o.event(r, Trigger, function, now)
 	resolve := trigger
 	resolve.Action = Resolve
-	return r, trigger, Incident{Record: r, Function: function, Unsent: []Event{resolve}, Tag: &tag, Hold: now.Add(testDuration).UnixMilli()}
+	incident := Incident{Record: r, Function: function, Unsent: []Event{resolve}, Tag: &tag, Hold: now.Add(testDuration).UnixMilli()}
+	return r, trigger, incident
 }

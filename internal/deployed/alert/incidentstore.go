@@ -22,7 +22,7 @@ type Incidents struct{ store Store }
 // Incidents returns the store of the same observer's incidents.
 func (s Store) Incidents() Incidents {
 	s.Scope += "#incidents"
-	return Incidents{s}
+	return Incidents{store: s}
 }
 
 const attrVersion = "version" // S, Incident.Version
@@ -79,6 +79,7 @@ func decodeIncident(item lockkit.Item) Incident {
 	return in
 }
 
+// put writes an incident with a new version, if the stored item has the expected version or none.
 func (s Incidents) put(ctx context.Context, lock string, in Incident, expected string) error {
 	in.Version = rand.Text()
 	text, err := json.Marshal(in)
@@ -86,7 +87,8 @@ func (s Incidents) put(ctx context.Context, lock string, in Incident, expected s
 		return err
 	}
 	item := s.store.Table.Key(keyPrefix+s.store.Scope, lock)
-	item[attrRecord], item[attrVersion] = attribute.String(string(text)), attribute.String(in.Version)
+	item[attrRecord] = attribute.String(string(text))
+	item[attrVersion] = attribute.String(in.Version)
 	_, err = s.store.Table.Client.PutItem(ctx, &dynamodb.PutItemInput{
 		TableName: &s.store.Table.Name, Item: item, ConditionExpression: new("attribute_not_exists(#v) OR #v = :v"),
 		ExpressionAttributeNames: map[string]string{"#v": attrVersion}, ExpressionAttributeValues: lockkit.Item{":v": attribute.String(cmp.Or(expected, "none"))},

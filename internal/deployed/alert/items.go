@@ -54,8 +54,12 @@ func (r Record) retrySteps(o Observation, ticks []time.Time) []health.Step {
 			continue
 		}
 		// A check does not always read how many more items a tick has skipped, and that changes the remedy.
-		if len(e.Items) >= events.MaxSkipped && e.Count == 1 && e.Unrecorded == 0 {
-			return []health.Step{{Text: "The tick may have skipped more items than are recorded. To get the command that handles them all:", Args: []string{"why", r.Name()}}}
+		mayHaveMore := len(e.Items) >= events.MaxSkipped && e.Count == 1 && e.Unrecorded == 0
+		if mayHaveMore {
+			return []health.Step{{
+				Text: "The tick may have skipped more items than are recorded. To get the command that handles them all:",
+				Args: []string{"why", r.Name()},
+			}}
 		}
 		return e.Steps(r.Name())
 	}
@@ -69,35 +73,54 @@ const (
 	maxKnownKeys     = 200
 )
 
-// withoutKnownSkips returns the skips to report now. It holds them back if all their listed keys were
-// reported before, and adds them to the next report.
+// withoutKnownSkips returns the skips to report now. If all their listed keys were reported before,
+// it holds them back until repeatSkipsEvery has passed, and adds them to the next report.
 func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Time) (Record, health.Skips) {
 	hashes, _ := base64.RawURLEncoding.DecodeString(r.SkippedKeys) // a key that is lost is only reported again
 	known := itemloop.KeySet(hashes)
-	hasNewKey := (skips.New > 0 && len(skips.Items) == 0) || slices.ContainsFunc(skips.Items, func(item events.SkippedItem) bool { return !known.Has(item.Key) })
+	keysUnlisted := skips.New > 0 && len(skips.Items) == 0
+	isNew := func(item events.SkippedItem) bool { return !known.Has(item.Key) }
+	hasNewKey := keysUnlisted || slices.ContainsFunc(skips.Items, isNew)
+	reportedRecently := now.Sub(time.UnixMilli(r.SkipsReported)) < repeatSkipsEvery
+
 	skips.New += r.SkippedAgain
-	if skips.New == 0 || (!hasNewKey && now.Sub(time.UnixMilli(r.SkipsReported)) < repeatSkipsEvery) {
+	if skips.New == 0 || (!hasNewKey && reportedRecently) {
 		r.SkippedAgain = skips.New
 		return r, health.Skips{}
 	}
-	if r.SkippedAgain > 0 { // the lock item may still list some of them
-		settled := health.NewSkips(o.Lock, max(skips.Total-skips.New, 0), time.Time{})
-		skips.Items = append(slices.DeleteFunc(settled.Items, func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) }), skips.Items...)
+	if r.SkippedAgain > 0 { // the lock item may still list some of the skips that were held back
+		unreported := health.NewSkips(o.Lock, max(skips.Total-skips.New, 0), time.Time{})
+		heldBack := slices.DeleteFunc(unreported.Items, func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) })
+		skips.Items = slices.Concat(heldBack, skips.Items)
 	}
-	// List new keys first, because the message may not have room for all.
-	rank := func(item events.SkippedItem) int { return map[bool]int{true: 1}[known.Has(item.Key)] }
-	skips.Items = slices.SortedStableFunc(slices.Values(skips.Items), func(a, b events.SkippedItem) int { return rank(a) - rank(b) })
+	skips.Items = newKeysFirst(skips.Items, known)
 	for _, item := range skips.Items {
 		known = known.With(item.Key)
 	}
 	r.SkippedKeys = base64.RawURLEncoding.EncodeToString([]byte(known.Newest(maxKnownKeys)))
-	r.SkipsReported, r.SkippedAgain = now.UnixMilli(), 0
+	r.SkipsReported = now.UnixMilli()
+	r.SkippedAgain = 0
 	return r, skips
+}
+
+// newKeysFirst moves the items with known keys to the end, because a message may not have room for all.
+func newKeysFirst(items []events.SkippedItem, known itemloop.KeySet) []events.SkippedItem {
+	var unseen, repeated []events.SkippedItem
+	for _, item := range items {
+		if known.Has(item.Key) {
+			repeated = append(repeated, item)
+		} else {
+			unseen = append(unseen, item)
+		}
+	}
+	return append(unseen, repeated...)
 }
 
 // NeedsAlert reports whether a result of [Record.Next] must be published.
 func (r Record) NeedsAlert(before Record) bool {
-	return r.State != before.State || r.again || r.subject != "" || r.items != nil || r.notices != nil
+	stateChanged := r.State != before.State || r.again
+	hasNews := r.subject != "" || r.items != nil || r.notices != nil
+	return stateChanged || hasNews
 }
 
 // itemChange is like [Record.Change], but ignores notices.
@@ -145,11 +168,15 @@ func (t Topic) describeItems(r Record, escape func(string) string) string {
 	}
 	var b strings.Builder
 	if skips := r.items.skips; len(skips.Items) > 0 {
-		omitted, shown := skips.New, map[string]bool{}
+		omitted := skips.New
+		shown := map[string]bool{}
 		for _, item := range skips.Items {
-			if line := escape(fmt.Sprintf("Skipped %q: %s", item.Key, item.Reason)); !shown[line] && b.Len()+len(line) < maxListed/2 {
+			line := escape(fmt.Sprintf("Skipped %q: %s", item.Key, item.Reason))
+			fits := b.Len()+len(line) < maxListed/2
+			if !shown[line] && fits {
 				b.WriteString("\n" + line)
-				omitted, shown[line] = omitted-1, true
+				shown[line] = true
+				omitted--
 			}
 		}
 		if omitted > 0 {

@@ -18,7 +18,8 @@ func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
 		r.Trigger = j.Trigger.Name()
 		r.Ends = max(j.Ends.UnixMilli(), 0)
 	}
-	if j.OutsideDates && (!known || r.Job.Disabled) && r.OutsideSince == 0 {
+	wasNotRunning := !known || r.Job.Disabled
+	if j.OutsideDates && wasNotRunning && r.OutsideSince == 0 {
 		r.OutsideSince = notRunning
 	}
 	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 { // the record is from an earlier release
@@ -39,12 +40,13 @@ const notRunning = -1
 // is not enough, because each update of a schedule with a start date must move that date ahead.
 func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 	switch {
-	case !o.Full || o.Incomplete:
+	case !o.Full || o.Incomplete: // the dates are unknown
 	case !o.OutsideDates:
 		r.OutsideSince = 0
 	case r.OutsideSince == 0:
 		r.OutsideSince = now.UnixMilli()
-	case r.OutsideSince == notRunning, o.Paused, r.NeedsAlert(before):
+	case r.OutsideSince == notRunning: // no notice is due
+	case o.Paused, r.NeedsAlert(before): // the notice waits for a later check
 	case now.Sub(time.UnixMilli(r.OutsideSince)) >= NextCheck:
 		r.OutsideSince = notRunning
 		r.subject = off

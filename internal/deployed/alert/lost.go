@@ -33,7 +33,7 @@ func (r Record) Lose(l Loss) Record {
 		state = Bypassed
 	}
 	switch {
-	case !l.Confirmed:
+	case !l.Confirmed: // the state stays until a later check confirms the loss
 	case l.Closure != nil:
 		r = r.closeTrigger(*l.Closure)
 		// The next check must not find the loss again.
@@ -43,7 +43,8 @@ func (r Record) Lose(l Loss) Record {
 			r.State = Disappeared
 		}
 	case r.State != state:
-		r = r.withEvidence(Observation{Report: health.Report{Lock: l.Lock}}, state).enter(state, l.Reason)
+		r = r.withEvidence(Observation{Report: health.Report{Lock: l.Lock}}, state)
+		r = r.enter(state, l.Reason)
 	}
 	return r
 }

@@ -57,7 +57,8 @@ func (t Topic) Publish(ctx context.Context, batch []Record) error {
 	}
 	title, body := t.Describe(batch, shell.Printable)
 	_, description := t.Describe(batch, chatText)
-	chat, err := json.Marshal(map[string]any{"version": "1.0", "source": "custom", "content": map[string]string{"title": chatTitle(title), "description": description}})
+	content := map[string]string{"title": chatTitle(title), "description": description}
+	chat, err := json.Marshal(map[string]any{"version": "1.0", "source": "custom", "content": content})
 	if err != nil {
 		return err
 	}
@@ -86,7 +87,9 @@ func (t Topic) Describe(batch []Record, escape func(string) string) (title, body
 		return t.summarize(batch, escape)
 	}
 	r := batch[0]
-	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), escape(t.command(r, escape)), t.describeNotices(r, escape)+t.describeClosing(r, escape)+t.describeMove(r, escape)+t.describeItems(r, escape))
+	command := escape(t.command(r, escape))
+	details := t.describeNotices(r, escape) + t.describeClosing(r, escape) + t.describeMove(r, escape) + t.describeItems(r, escape)
+	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), command, details)
 }
 
 // command returns the command that explains a record's alert.
@@ -103,7 +106,8 @@ func (t Topic) command(r Record, escape func(string) string) string {
 		args = []string{"history", r.Job.Name, "--table", t.Table}
 	}
 	command := t.commandLine(args...)
-	if len(command) > maxListed/2 || !strings.Contains(escape(command), command) { // an altered command would select another job
+	altered := !strings.Contains(escape(command), command) // such a command would select another job
+	if len(command) > maxListed/2 || altered {
 		return t.commandLine("status")
 	}
 	return command
@@ -124,6 +128,7 @@ func runbooks(batch []Record) string {
 	return strings.Join(lines, "") + "\n"
 }
 
+// line returns the headline and the reason of a record's alert, on one line of limited length.
 func (r Record) line() string {
 	_, reason := r.Change()
 	return cut.Middle(shell.Printable(r.headline()), maxLine/4) + ": " + cut.Middle(shell.Printable(reason), maxLine*3/4)
@@ -134,7 +139,8 @@ func (r Record) line() string {
 func (t Topic) summarize(batch []Record, escape func(string) string) (title, body string) {
 	var counts []string
 	var list strings.Builder
-	omitted, command := 0, "status"
+	omitted := 0
+	command := "status"
 	for _, state := range statesOf(batch) {
 		n := 0
 		for _, r := range batch {
@@ -145,7 +151,8 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 				command = "scan"
 			}
 			line := escape(r.line())
-			if n++; list.Len()+len(line) > maxListed {
+			n++
+			if list.Len()+len(line) > maxListed {
 				omitted++
 			} else {
 				fmt.Fprintln(&list, line)
@@ -183,7 +190,8 @@ var chatEscapes = strings.NewReplacer("`", `\x60`, "<", `\x3c`, "@", `\x40`, "](
 // chatText makes a chat client show a line literally. The clients share no escape character, so a
 // line with markup becomes a code span.
 func chatText(line string) string {
-	if line = shell.Printable(line); markup.MatchString(line) {
+	line = shell.Printable(line)
+	if markup.MatchString(line) {
 		return "`" + chatEscapes.Replace(line) + "`"
 	}
 	return line
@@ -194,10 +202,11 @@ func chatTitle(title string) string { return chatText(subject(chatEscapes.Replac
 
 // subject converts a title to an SNS subject, which must be one short line of printable ASCII.
 func subject(title string) string {
-	return cut.Middle(strings.Map(func(r rune) rune {
+	printable := func(r rune) rune {
 		if r < ' ' || r > '~' {
 			return '?'
 		}
 		return r
-	}, "solotick: "+title), maxSubject)
+	}
+	return cut.Middle(strings.Map(printable, "solotick: "+title), maxSubject)
 }

@@ -32,10 +32,11 @@ func (r Record) awaitsMissed(o Observation, now time.Time) bool {
 	if r.QuietSince != 0 {
 		return o.MissedPending && now.Sub(time.UnixMilli(r.QuietSince)) < missedWait
 	}
-	known := slices.ContainsFunc(o.passed(), func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick })
+	recorded := slices.ContainsFunc(o.passed(), func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick })
+	// A later tick has completed, so the reported tick may never run.
 	overtaken := r.CauseTick > r.LastTick && o.Done.UnixMilli() > r.CauseTick
 	justCompleted := o.Lock.Prev != nil && now.Sub(o.Lock.Prev.Ended) < eventLag
-	awaitsEvent := overtaken && !known && justCompleted
+	awaitsEvent := overtaken && !recorded && justCompleted
 	return o.MissedPending || (o.TracksMissed() && awaitsEvent)
 }
 
@@ -47,23 +48,26 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 		return r
 	}
 	recovers := before != Healthy
-	if !recovers && (r.notices != nil || !r.missedIsDue(o, ranges, now)) {
+	hasOtherNotice := r.notices != nil
+	if !recovers && (hasOtherNotice || !r.missedIsDue(o, ranges, now)) {
 		return r
 	}
 	r.Missed = max(r.Missed, ranges[len(ranges)-1].Last.UnixMilli())
 	r.MissedReported = now.UnixMilli()
-	r.notices = &noticeNews{only: !recovers}
+	var list []notice
 	for i, e := range o.entries(health.KindMissed) {
 		if i == 0 || e.Level.Unhealthy() {
-			r.notices.list = append(r.notices.list, r.noticeOf(withMissedTicks, e))
+			list = append(list, r.noticeOf(withMissedTicks, e))
 		}
 	}
-	r.notices.list[0].text = health.MissedText(ranges)
+	list[0].text = health.MissedText(ranges) // the first notice sums up all ranges
+	r.notices = &noticeNews{list: list, only: !recovers}
 	return r
 }
 
 // missedIsDue reports whether an alert may report only missed ticks now.
 func (r Record) missedIsDue(o Observation, ranges []health.MissedTicks, now time.Time) bool {
 	isNew := func(m health.MissedTicks) bool { return !m.Expected && m.Last.UnixMilli() > r.Missed }
-	return slices.ContainsFunc(ranges, isNew) && now.Sub(time.UnixMilli(r.MissedReported)) >= missedEvery && !o.PolicyUnknown()
+	sinceReport := now.Sub(time.UnixMilli(r.MissedReported))
+	return slices.ContainsFunc(ranges, isNew) && sinceReport >= missedEvery && !o.PolicyUnknown()
 }

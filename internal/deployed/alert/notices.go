@@ -61,7 +61,7 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 	if len(list) == 0 {
 		return r
 	}
-	if r.State == Healthy {
+	if r.State == Healthy { // undo any recovery
 		r.State = before.State
 		r.Reason = before.Reason
 		r.Recovered = before.Recovered
@@ -86,7 +86,9 @@ func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
 // newIgnoredError is like newWorkLeft, but reports at most one error in ignoredEvery.
 func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice) {
 	for _, e := range o.entries(health.KindIgnoredError) {
-		if at := e.At.UnixMilli(); at > r.Ignored && now.Sub(time.UnixMilli(r.Ignored)) >= ignoredEvery {
+		at := e.At.UnixMilli()
+		sinceReport := now.Sub(time.UnixMilli(r.Ignored))
+		if at > r.Ignored && sinceReport >= ignoredEvery {
 			r.Ignored = max(at, now.UnixMilli())
 			n := r.noticeOf(withIgnoredError, e)
 			n.steps = append(n.steps, health.Step{
@@ -101,26 +103,31 @@ func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice)
 
 // newGap is like newWorkLeft, for the lock item's gap. It omits a gap that an operator caused.
 func (r Record) newGap(o Observation, now time.Time) (Record, []notice) {
-	gap := o.Lock.Gap
 	if r.Job.After != "" {
-		if gap == nil || gap.To.UnixMilli() <= r.Gap {
-			return r, nil
-		}
-		r.Gap = gap.To.UnixMilli() // even for an operator's gap, whose cause a later tick obscures
-		if cause, found := o.Dropped(); found {
-			return r, r.gapNotice(o, cause)
-		}
-		return r, nil
+		return r.newUpstreamGap(o)
 	}
 	if !o.Full || o.Incomplete || !r.AwaitsGap(o, now) {
 		return r, nil
 	}
-	r.Gap = gap.To.UnixMilli()
-	if o.Gap == nil {
+	r.Gap = o.Lock.Gap.To.UnixMilli()
+	if o.Gap == nil { // an operator caused the gap
 		return r, nil
 	}
 	r.GapReported = now.UnixMilli()
 	return r, r.gapNotice(o, *o.Gap)
+}
+
+// newUpstreamGap is newGap for a job with After.
+func (r Record) newUpstreamGap(o Observation) (Record, []notice) {
+	gap := o.Lock.Gap
+	if gap == nil || gap.To.UnixMilli() <= r.Gap {
+		return r, nil
+	}
+	r.Gap = gap.To.UnixMilli() // even for an operator's gap, whose cause a later tick obscures
+	if cause, found := o.Dropped(); found {
+		return r, r.gapNotice(o, cause)
+	}
+	return r, nil
 }
 
 // gapNotice presents the entry of a gap together with its cause. It returns nil if the gap is closed.
@@ -156,16 +163,18 @@ func (o Observation) RecentNotices(now time.Time) (texts []string) {
 	midnight := now.Truncate(ignoredEvery)
 	dropped, isDropped := o.Dropped()
 	for _, e := range o.Unfinished().Passed().All() {
-		text, recent := e.Text(), e.Level.Unhealthy() && now.Sub(e.At) < twoChecks
+		text := e.Text()
+		var recent bool
 		switch e.Kind {
 		case health.KindSkippedItems: // the event of the run raises the alarm
-			recent = false
+			continue
 		case health.KindIgnoredError:
 			recent = now.Sub(midnight) < twoChecks && midnight.Sub(e.At) < ignoredEvery
 		case health.KindGap:
 			text = dropped.Text
 			recent = isDropped && dropped.Tick.Equal(e.Last) && now.Sub(dropped.At) < twoChecks
 		default:
+			recent = e.Level.Unhealthy() && now.Sub(e.At) < twoChecks
 		}
 		if recent {
 			texts = append(texts, text)
@@ -200,7 +209,8 @@ func (t Topic) describeNotices(r Record, escape func(string) string) string {
 		return ""
 	}
 	var b strings.Builder
-	for i, n := range r.notices.list[:min(len(r.notices.list), maxNotices)] {
+	shown := r.notices.list[:min(len(r.notices.list), maxNotices)]
+	for i, n := range shown {
 		b.WriteString("\n")
 		inFirstLine := i == 0 && (r.notices.only || n.subject == withMissedTicks)
 		if !inFirstLine {
@@ -210,8 +220,8 @@ func (t Topic) describeNotices(r Record, escape func(string) string) string {
 			b.WriteString(t.describeStep(step, escape))
 		}
 	}
-	if n := len(r.notices.list) - maxNotices; n > 0 {
-		fmt.Fprintf(&b, "\nand %d more, which why lists\n", n)
+	if omitted := len(r.notices.list) - len(shown); omitted > 0 {
+		fmt.Fprintf(&b, "\nand %d more, which why lists\n", omitted)
 	}
 	return b.String()
 }
@@ -219,7 +229,8 @@ func (t Topic) describeNotices(r Record, escape func(string) string) string {
 // describeStep returns the lines of a step. It omits a command that escape would alter.
 func (t Topic) describeStep(s health.Step, escape func(string) string) string {
 	command := t.commandLine(s.Args...)
-	if len(command) > maxLine || !strings.Contains(escape(command), command) {
+	altered := !strings.Contains(escape(command), command)
+	if len(command) > maxLine || altered {
 		command = "(see the output of why)"
 	}
 	return escape(s.Text) + "\n" + escape(command) + "\n"

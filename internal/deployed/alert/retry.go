@@ -11,7 +11,8 @@ import (
 // problem is like [Observation.Problem], but also uses what earlier checks have stored.
 func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
 	found, reason := o.Problem(r.Off)
-	if r.State != Healthy || (found != Healthy && found != Failing) {
+	outranksFailure := found != Healthy && found != Failing
+	if r.State != Healthy || outranksFailure {
 		return found, reason
 	}
 	// A later tick has replaced the failure on the lock item, so no check would find it again.
@@ -47,7 +48,8 @@ func (r Record) failedBeforeClosure(o Observation, now time.Time) bool {
 	return !at.IsZero() && at.UnixMilli() < r.Closed
 }
 
-// awaitsRetry reports whether a healthy job's failure is left to Lambda's retries.
+// awaitsRetry reports whether a healthy job's failure is left to Lambda's retries. A run without a
+// tick waits for only one check.
 func (r Record) awaitsRetry(o Observation, now time.Time) bool {
 	if r.State != Healthy || r.lostSpared(o) {
 		return false

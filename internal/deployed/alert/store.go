@@ -48,14 +48,22 @@ func (s Store) Exclusively(ctx context.Context, write func(context.Context, map[
 	})
 }
 
+// Keys returns the partition keys of the store's items, without those of its [Incidents].
+func (s Store) Keys() []string { return []string{keyPrefix + s.Scope, s.turnKey()} }
+
+func (s Store) turnKey() string { return keyPrefix + s.Scope + "#writer" }
+
+// inTurn calls write, unless another writer has the turn. In that case, it returns nil.
 func (s Store) inTurn(ctx context.Context, write func(context.Context) error) error {
-	now, key := time.Now(), keyPrefix+s.Scope+"#writer"
-	ctx, cancel := context.WithDeadline(ctx, now.Add(maxTurn))
+	now := time.Now()
+	end := now.Add(maxTurn)
+	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	if taken, err := s.Table.TakeTurn(ctx, key, "writer", now, now.Add(maxTurn)); !taken {
+	taken, err := s.Table.TakeTurn(ctx, s.turnKey(), "writer", now, end)
+	if !taken {
 		return err
 	}
-	defer s.Table.EndTurn(ctx, key, "writer", now.Add(maxTurn))
+	defer s.Table.EndTurn(ctx, s.turnKey(), "writer", end)
 	return write(ctx)
 }
 

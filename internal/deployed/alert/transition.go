@@ -74,6 +74,7 @@ func (r Record) ending(o Observation, now time.Time) transition {
 	return settling
 }
 
+// nextState returns the record after a check's transition. A pause keeps the State.
 func (r Record) nextState(o Observation, now time.Time) Record {
 	r.again = false
 	r.subject = ""
@@ -95,10 +96,16 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 	case waiting:
 		r = r.withWait(o, now)
 	case opened:
-		r = r.withEvidence(o, found).withCause(o, now).withSparedCause(o).enter(found, reason).withBlock(o)
+		r = r.withEvidence(o, found)
+		r = r.withCause(o, now).withSparedCause(o)
+		r = r.enter(found, reason)
+		r = r.withBlock(o)
 	case reopened:
 		r.Blocked = 0
-		r = r.withEvidence(o, found).enter(found, reason).withCause(o, now).withBlock(o)
+		r = r.withEvidence(o, found)
+		r = r.enter(found, reason)
+		r = r.withCause(o, now)
+		r = r.withBlock(o)
 		r.again = true
 	case persisted:
 		r = r.persist(o, found, now)
@@ -115,6 +122,7 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 	return r
 }
 
+// enter sets the State, and ends any wait for a retry or a recovery.
 func (r Record) enter(state State, reason string) Record {
 	if state == Healthy {
 		r.Blocked = 0
@@ -127,6 +135,7 @@ func (r Record) enter(state State, reason string) Record {
 	return r
 }
 
+// persist updates the evidence of a problem that is already reported.
 func (r Record) persist(o Observation, found State, now time.Time) Record {
 	if r.Cause == 0 { // the record is from an earlier release
 		r = r.withCause(o, now)
@@ -162,7 +171,8 @@ func (r Record) dismissal(o Observation) string {
 	}
 	// A pause or a new schedule can end the problem, and leave only its tick to be closed.
 	c, found := o.Closures.Of(time.UnixMilli(r.CauseTick))
-	if found && c.At.UnixMilli() > r.Cause && (r.State == Failing || r.State == Overdue) {
+	tickClosed := found && c.At.UnixMilli() > r.Cause
+	if tickClosed && (r.State == Failing || r.State == Overdue) {
 		return closedBy(c)
 	}
 	return ""
@@ -200,7 +210,8 @@ func (r Record) covers(found State) bool {
 // flapping reports whether the job has recovered recently, and has not yet been quiet for long enough.
 func (r Record) flapping(now time.Time) bool {
 	quietSince := time.UnixMilli(cmp.Or(r.QuietSince, now.UnixMilli()))
-	return now.Sub(time.UnixMilli(r.Recovered)) < flapWindow && now.Sub(quietSince) < settleTime
+	recoveredRecently := now.Sub(time.UnixMilli(r.Recovered)) < flapWindow
+	return recoveredRecently && now.Sub(quietSince) < settleTime
 }
 
 // withPause stores the start of a pause during a problem.
@@ -213,8 +224,9 @@ func (r Record) withPause(p *control.Pause) Record {
 
 // withEvidence stores the progress of a job that has a problem. Only later work is a recovery.
 func (r Record) withEvidence(o Observation, found State) Record {
-	failed := health.LastRun(o.Lock).Tick
-	rerunFailed := found == Failing && !failed.IsZero() && !failed.After(o.Lock.Tick)
+	tick := health.LastRun(o.Lock).Tick
+	alreadyCompleted := !tick.IsZero() && !tick.After(o.Lock.Tick)
+	rerunFailed := found == Failing && alreadyCompleted
 	r.Rerun = rerunFailed && (r.Rerun || r.State == Healthy)
 	if last := o.Lock.Prev; last != nil && last.Outcome == string(singleton.Completed) {
 		r.LastRun = last.Ended.UnixMilli()
@@ -228,12 +240,14 @@ func (r Record) withEvidence(o Observation, found State) Record {
 func (r Record) completion(s control.State) string {
 	last := cmp.Or(s.Prev, &control.Record{})
 	tickless := r.Job.Tickless || r.Job.Schedule == ""
+	noNewSuccess := last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun
+	rerunSuffices := r.Rerun && !last.Tick.IsZero()
 	switch {
 	case s.Tick.UnixMilli() > r.LastTick && !health.EndsInGap(s):
 		return "tick " + formatTime(s.Tick) + " completed"
-	case last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun:
+	case noNewSuccess:
 		return ""
-	case tickless, r.Rerun && !last.Tick.IsZero():
+	case tickless, rerunSuffices:
 		return "a run succeeded at " + formatTime(last.Ended)
 	}
 	return ""

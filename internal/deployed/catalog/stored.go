@@ -22,15 +22,18 @@ type Stored struct {
 
 // Stored is the inverse of [FromStored].
 func (j Job) Stored() Stored {
-	return Stored{j.Job, &j.Trigger, j.Entry(), j.Deployed, j.Modified, j.MayIgnoreWrapper}
+	return Stored{
+		Job: j.Job, Trigger: &j.Trigger, Entry: j.Entry(),
+		Deployed: j.Deployed, Modified: j.Modified, MayIgnoreWrapper: j.MayIgnoreWrapper,
+	}
 }
 
 // maxStored leaves room for the keys in a DynamoDB item of 400 KB.
 const maxStored = 399 << 10
 
-// Storable reports whether the result of [Job.Stored] fits in an item. Only a schedule's input can
+// storable reports whether the result of [Job.Stored] fits in an item. Only a schedule's input can
 // be too long.
-func (j Job) Storable() bool {
+func (j Job) storable() bool {
 	text, _ := json.Marshal(j.Stored())
 	return len(text) <= maxStored
 }
@@ -38,8 +41,12 @@ func (j Job) Storable() bool {
 // FromStored describes a job that an earlier discovery found. The Trigger of s must not be nil.
 func FromStored(s Stored) Job {
 	j := FromManifest(s.Job)
-	j.Origin, j.Trigger, j.Deployed = Installation, *s.Trigger, s.Deployed
-	j.Modified, j.MayIgnoreWrapper = s.Modified, s.MayIgnoreWrapper
-	j.Label, j.Problem = s.Entry.Label, s.Entry.Problem
+	j.Origin = Installation
+	j.Trigger = *s.Trigger
+	j.Deployed = s.Deployed
+	j.Modified = s.Modified
+	j.MayIgnoreWrapper = s.MayIgnoreWrapper
+	j.Label = s.Entry.Label
+	j.Problem = s.Entry.Problem
 	return j
 }

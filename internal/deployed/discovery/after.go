@@ -23,6 +23,7 @@ type dependency struct {
 	cron, zone string // see [schedule.Graph.SharedCron]
 }
 
+// upstream returns the names in an adopted function's After setting, or nil.
 func (f *Function) upstream() []string {
 	if !f.Adopted {
 		return nil
@@ -30,32 +31,47 @@ func (f *Function) upstream() []string {
 	return f.Config.Settings.Upstream()
 }
 
+func (f *Function) hasAfter() bool { return f.upstream() != nil }
+
 // Related returns jobs that include everything upstream of j, even if the query did not select them.
 func (j Job) Related() []Job { return Jobs(j.Function.after.related) }
 
 var isFunctionName = regexp.MustCompile(`^[\w-]{1,64}$`).MatchString
 
-// withUpstream adds the upstream functions that a query with Names has omitted.
+// withUpstream adds the direct and indirect upstream functions that a query with Names has omitted.
 func withUpstream(ctx context.Context, cfg aws.Config, q Query, found []*Function) ([]*Function, error) {
-	all, asked := slices.Clone(found), slices.Clone(q.Names)
-	for len(q.Names) > 0 {
-		q.Names = nil
-		for _, f := range all {
-			for _, name := range f.upstream() {
-				if name = FunctionName(name); isFunctionName(name) && !slices.Contains(asked, name) {
-					q.Names, asked = append(q.Names, name), append(asked, name)
-				}
-			}
+	all := slices.Clone(found)
+	if len(q.Names) == 0 {
+		return all, nil
+	}
+	asked := slices.Clone(q.Names)
+	for {
+		q.Names = unaskedUpstream(all, asked)
+		if len(q.Names) == 0 {
+			return all, nil
 		}
-		if len(q.Names) > 0 {
-			more, err := find(ctx, cfg, q)
-			if err != nil {
-				return nil, err
+		asked = append(asked, q.Names...)
+		more, err := find(ctx, cfg, q)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, more...)
+	}
+}
+
+// unaskedUpstream returns the valid function names in the functions' After settings, each once. It
+// omits the names in asked.
+func unaskedUpstream(functions []*Function, asked []string) (names []string) {
+	for _, f := range functions {
+		for _, upstream := range f.upstream() {
+			name := FunctionName(upstream)
+			known := slices.Contains(asked, name) || slices.Contains(names, name)
+			if isFunctionName(name) && !known {
+				names = append(names, name)
 			}
-			all = append(all, more...)
 		}
 	}
-	return all, nil
+	return names
 }
 
 // resolveAfter resolves and validates the After setting of each function.
@@ -63,16 +79,19 @@ func resolveAfter(functions []*Function) {
 	jobs := Jobs(functions)
 	index := indexJobs(jobs)
 	inheritPartial(functions, index)
-	specs, problems := make([]job.Spec, len(jobs)), make([]string, len(jobs))
+	specs := make([]job.Spec, len(jobs))
+	problems := make([]string, len(jobs))
 	var adopted []string
 	for i, j := range jobs {
 		if !j.Function.Config.Native() {
 			adopted = append(adopted, j.Name)
 		}
-		if specs[i] = j.Spec; j.Tickless() {
+		specs[i] = j.Spec
+		specs[i].Name = j.Name
+		if j.Tickless() {
 			specs[i].Schedule = ""
 		}
-		if specs[i].Name = j.Name; j.Function.upstream() != nil {
+		if j.Function.hasAfter() {
 			specs[i].After, problems[i] = j.Function.resolve(functions, index)
 		}
 	}
@@ -81,14 +100,18 @@ func resolveAfter(functions []*Function) {
 	}
 	graph := schedule.NewGraph(specs, adopted...)
 	for i, spec := range specs {
-		switch f, err := jobs[i].Function, graph.Check(spec.Name, time.Now()); {
-		case spec.After == "":
+		if spec.After == "" {
+			continue
+		}
+		f := jobs[i].Function
+		err := graph.Check(spec.Name, time.Now())
+		switch {
 		case err == nil && problems[i] == "":
 			f.after.cron, f.after.zone = graph.SharedCron(spec.Name)
 			if warning := graph.CatchUpWarning(spec.Name); warning != "" {
 				f.warn("after", warning)
 			}
-		case f.Partial:
+		case f.Partial: // an unread schedule may be the cause
 		case problems[i] != "":
 			f.rejectAfter(problems[i])
 		default:
@@ -102,13 +125,15 @@ func resolveAfter(functions []*Function) {
 func inheritPartial(functions []*Function, jobs jobIndex) {
 	unknown := func(name string) bool {
 		matches := jobs.matching(name)
-		return Unread(functions, name) && (len(matches) != 1 || matches[0].Trigger.ARN == "")
+		triggerUnknown := len(matches) != 1 || matches[0].Trigger.ARN == ""
+		return Unread(functions, name) && triggerUnknown
 	}
 	for changed := true; changed; {
 		changed = false
 		for _, f := range functions {
 			if !f.Partial && slices.ContainsFunc(f.upstream(), unknown) {
-				f.Partial, changed = true, true
+				f.Partial = true
+				changed = true
 			}
 		}
 	}
@@ -127,20 +152,32 @@ func indexJobs(jobs []Job) jobIndex {
 	return index
 }
 
+// matching returns the jobs that a name refers to; see [Job.Matches].
 func (index jobIndex) matching(name string) []Job {
 	return slices.DeleteFunc(slices.Clone(index[FunctionName(name)]), func(j Job) bool { return !j.Matches(name) })
 }
 
 // rejectTriggers rejects After if any alias or version of the function has an enabled trigger.
 func (f *Function) rejectTriggers(functions []*Function) {
-	if f.upstream() == nil {
+	if !f.hasAfter() {
 		return
 	}
 	for _, version := range functions {
-		if i := slices.IndexFunc(version.Triggers, func(t Trigger) bool { return !t.Disabled }); i >= 0 && version.ARN == f.ARN {
-			f.rejectAfter("a function with After must have no scheduled trigger, because the observer starts it: remove " + version.Triggers[i].Name())
+		t, enabled := version.firstEnabled()
+		if enabled && version.ARN == f.ARN {
+			f.rejectAfter("a function with After must have no scheduled trigger, because the observer starts it: remove " + t.Name())
 		}
 	}
+}
+
+// firstEnabled returns the function's first enabled trigger.
+func (f *Function) firstEnabled() (_ Trigger, found bool) {
+	for _, t := range f.Triggers {
+		if !t.Disabled {
+			return t, true
+		}
+	}
+	return Trigger{}, false
 }
 
 // rejectAfter records only the first problem.
@@ -154,15 +191,18 @@ func (f *Function) rejectAfter(problem string) {
 // resolve sets f.after. It returns After with each job's Name, and any problem that
 // [schedule.CheckAfter] cannot detect.
 func (f *Function) resolve(functions []*Function, jobs jobIndex) (after, problem string) {
-	names, locks := f.upstream(), f.upstream()
+	names := f.upstream()
+	locks := f.upstream()
 	for i, name := range names {
 		matches := jobs.matching(name)
 		if len(matches) == 1 {
-			names[i], locks[i] = matches[0].Name, matches[0].Spec.Name
+			names[i] = matches[0].Name
+			locks[i] = matches[0].Spec.Name
 		} else if len(matches) > 1 {
 			problem = fmt.Sprintf("invalid After: %q has %d jobs; name one of them, such as %q", name, len(matches), matches[0].Name)
 		}
 	}
-	f.after.locks, f.after.related = strings.Join(locks, ","), functions
+	f.after.locks = strings.Join(locks, ",")
+	f.after.related = functions
 	return strings.Join(names, ","), problem
 }

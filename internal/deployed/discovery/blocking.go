@@ -1,7 +1,6 @@
 package discovery
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -25,7 +24,8 @@ var variableName = regexp.MustCompile(`[A-Z][A-Z\d_]+`)
 func (f *Function) checkSettings(variables map[string]string, load func(func(string) string) (trigger.Config, error), errs []error) {
 	// An error that arises without the other variables cannot quote them.
 	text := variables[describe.Spec]
-	alone := map[string]string{describe.Spec: text, trigger.PartitionedVariable: strconv.FormatBool(variables[trigger.PartitionedVariable] == "true")}
+	partitioned := variables[trigger.PartitionedVariable] == "true"
+	alone := map[string]string{describe.Spec: text, trigger.PartitionedVariable: strconv.FormatBool(partitioned)}
 	config, specErr := load(func(name string) string { return alone[name] })
 	if s := config.Settings; specErr == nil && s.After != "" && s.Schedule != "" { // only the observer reads this schedule
 		if _, err := schedule.Parse(s.Schedule, s.TimeZone); err != nil {
@@ -44,9 +44,18 @@ func (f *Function) checkSettings(variables map[string]string, load func(func(str
 		if specErr != nil && err.Error() == specErr.Error() {
 			continue
 		}
-		names := slices.DeleteFunc(variableName.FindAllString(err.Error(), -1), func(name string) bool { return variables[name] == "" })
-		f.badVariables = append(f.badVariables, cmp.Or(append(names, "an environment variable")...))
+		f.badVariables = append(f.badVariables, blamedVariable(err, variables))
 	}
+}
+
+// blamedVariable returns the first variable that the error names and that has a value.
+func blamedVariable(err error, variables map[string]string) string {
+	for _, name := range variableName.FindAllString(err.Error(), -1) {
+		if variables[name] != "" {
+			return name
+		}
+	}
+	return "an environment variable"
 }
 
 // lock is like [Function.Lock], but also reports whether [trigger.NameVariable] gives a valid name.
@@ -54,11 +63,11 @@ func (f *Function) checkSettings(variables map[string]string, load func(func(str
 func (f *Function) lock(name string) (_ string, valid bool) {
 	config := f.Config
 	lock := config.LockName(f.ARN+":"+f.Qualifier, name)
-	last := lock
+	longest := job.Spec{Name: lock}
 	if config.Settings.Partitions > 0 {
-		last = job.PartitionLock(lock, 0)
+		longest.Name = job.PartitionLock(lock, 0)
 	}
-	if config.Name == "" || (job.Spec{Name: last}).Validate() == nil {
+	if config.Name == "" || longest.Validate() == nil {
 		return lock, true
 	}
 	config.Name = ""
@@ -95,8 +104,10 @@ func (j Job) Problem() string {
 	if j.badName {
 		names = append(names, trigger.NameVariable)
 	}
-	if slices.Sort(names); len(names) > 0 {
-		all = append(all, fmt.Sprintf("invalid value of %s: see `solotick scan %s`", strings.Join(slices.Compact(names), " and "), f.Name))
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if len(names) > 0 {
+		all = append(all, fmt.Sprintf("invalid value of %s: see `solotick scan %s`", strings.Join(names, " and "), f.Name))
 	}
 	if _, err := f.settings(); errors.As(err, new(*trigger.TimeoutError)) {
 		all = append(all, err.Error())
@@ -121,7 +132,9 @@ func (j Job) stillRunning() string {
 		return ""
 	}
 	for _, t := range f.Triggers {
-		if event, stuck := f.Config.Predict(t.Source); j.Trigger.ARN == "" && !t.Disabled && event.Guarantee == trigger.Unlocked && !stuck {
+		event, stuck := f.Config.Predict(t.Source)
+		runsUnlocked := !t.Disabled && event.Guarantee == trigger.Unlocked && !stuck
+		if j.Trigger.ARN == "" && runsUnlocked {
 			return "meanwhile, " + t.Name() + " runs the handler without the lock"
 		}
 	}
@@ -138,9 +151,10 @@ func (j Job) triggerProblem() string {
 		text, _ := f.continuationProblem(j.Trigger)
 		return text
 	}
-	enabled := slices.IndexFunc(f.Triggers, func(t Trigger) bool { return !t.Disabled })
-	if j.Trigger.ARN == "" && j.Spec.After == "" && f.Config.Native() && enabled >= 0 {
-		return fmt.Sprintf("the input of %s is rejected by solotick.Start: see `solotick scan %s`", f.Triggers[enabled].Name(), f.Name)
+	neverLocks := j.Trigger.ARN == "" && j.Spec.After == ""
+	t, enabled := f.firstEnabled()
+	if neverLocks && f.Config.Native() && enabled {
+		return fmt.Sprintf("the input of %s is rejected by solotick.Start: see `solotick scan %s`", t.Name(), f.Name)
 	}
 	return ""
 }

@@ -23,7 +23,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
-	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
@@ -79,9 +78,15 @@ type finder struct {
 
 func newFinder(ctx context.Context, cfg aws.Config, q Query, from Position) *finder {
 	f := &finder{
-		Query: q, functions: map[string]*Function{}, lambda: lambda.NewFromConfig(paced(cfg, lambdaRate)),
-		rules: eventbridge.NewFromConfig(paced(cfg, eventsRate)), scheduler: scheduler.NewFromConfig(paced(cfg, eventsRate)),
-		began: time.Now(), from: from, next: Position{}, cut: map[string]bool{},
+		Query:     q,
+		lambda:    lambda.NewFromConfig(paced(cfg, lambdaRate)),
+		rules:     eventbridge.NewFromConfig(paced(cfg, eventsRate)),
+		scheduler: scheduler.NewFromConfig(paced(cfg, eventsRate)),
+		began:     time.Now(),
+		from:      from,
+		functions: map[string]*Function{},
+		next:      Position{},
+		cut:       map[string]bool{},
 	}
 	f.Cache = cmp.Or(q.Cache, &Cache{})
 	f.deadline, _ = ctx.Deadline()
@@ -97,7 +102,7 @@ func newFinder(ctx context.Context, cfg aws.Config, q Query, from Position) *fin
 // [Function.Partial]. To cover a large account under a deadline, use [Continue].
 func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	found, err := find(ctx, cfg, q)
-	if err != nil || !slices.ContainsFunc(found, func(f *Function) bool { return f.upstream() != nil }) {
+	if err != nil || !slices.ContainsFunc(found, (*Function).hasAfter) {
 		return found, err
 	}
 	all, err := withUpstream(ctx, cfg, q, found)
@@ -108,10 +113,13 @@ func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	return found, nil
 }
 
+// find makes one search, and fails unless all functions and rules were listed.
 func find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	f := newFinder(ctx, cfg, q, nil)
 	found, err := f.search(ctx)
-	if err = cmp.Or(err, cmp.Or(f.failures...), f.cutError(listFunctions), f.cutError(listRules), f.cutError(listTargets)); err != nil {
+	firstFailure := cmp.Or(f.failures...)
+	err = cmp.Or(err, firstFailure, f.cutError(listFunctions), f.cutError(listRules), f.cutError(listTargets))
+	if err != nil {
 		return nil, err
 	}
 	return found, nil
@@ -124,17 +132,19 @@ func (f *finder) search(parent context.Context) ([]*Function, error) {
 	defer cancel()
 	var rules []Trigger
 	var summaries []schedulertypes.ScheduleSummary
-	listings := []func() error{
-		func() error { return f.listFunctions(ctx) },
-		func() (err error) { rules, err = f.listRules(ctx); return err },
-		func() (err error) { summaries, err = f.listSchedules(ctx); return err },
-	}
-	if err := cmp.Or(wait.Each(listings, len(listings), func(_ int, list func() error) error { return list() })...); err != nil {
+	var functionsErr, rulesErr, schedulesErr error
+	var listings sync.WaitGroup
+	listings.Go(func() { functionsErr = f.listFunctions(ctx) })
+	listings.Go(func() { rules, rulesErr = f.listRules(ctx) })
+	listings.Go(func() { summaries, schedulesErr = f.listSchedules(ctx) })
+	listings.Wait()
+	if err := cmp.Or(functionsErr, rulesErr, schedulesErr); err != nil {
 		return nil, err
 	}
 	f.Cache.keep(summaries)
 	f.readTargets(ctx, rules, summaries)
-	found := slices.DeleteFunc(slices.Collect(maps.Values(f.functions)), func(fn *Function) bool { return !f.returns(fn) })
+	found := slices.Collect(maps.Values(f.functions))
+	found = slices.DeleteFunc(found, func(fn *Function) bool { return !f.returns(fn) })
 	for _, fn := range found {
 		fn.Partial = fn.Partial || f.triggersCut()
 	}
@@ -149,9 +159,11 @@ func (f *finder) selects(fn *Function) bool { return fn.Adopted || fn.Incomplete
 // if one of its aliases was not read and may be a job.
 func (f *finder) returns(fn *Function) bool {
 	scheduled := fn.Triggers != nil || fn.encrypted != nil
-	return fn.Adopted || fn.Partial || (f.selects(fn) && (scheduled || len(f.Names) > 0))
+	requested := f.selects(fn) && (scheduled || len(f.Names) > 0)
+	return fn.Adopted || fn.Partial || requested
 }
 
+// listFunctions fills f.functions with the functions in Names, or else with all functions.
 func (f *finder) listFunctions(ctx context.Context) error {
 	for _, name := range f.Names {
 		function, ok, err := f.readFunction(ctx, name, nil)
@@ -186,7 +198,7 @@ func (f *finder) readFunction(ctx context.Context, name string, qualifier *strin
 		return nil, false, nil
 	}
 	if err != nil {
-		return nil, false, &RequestError{"lambda:GetFunctionConfiguration", err}
+		return nil, false, &RequestError{Action: "lambda:GetFunctionConfiguration", Err: err}
 	}
 	function := newFunction(types.FunctionConfiguration{
 		FunctionName: c.FunctionName, FunctionArn: c.FunctionArn, Role: c.Role, Runtime: c.Runtime, Timeout: c.Timeout,

@@ -139,7 +139,7 @@ func (f *Function) invokeConfig(ctx context.Context, cfg aws.Config) (*lambda.Ge
 		return &lambda.GetFunctionEventInvokeConfigOutput{}, nil
 	}
 	if err != nil {
-		return nil, &RequestError{"lambda:GetFunctionEventInvokeConfig", err}
+		return nil, &RequestError{Action: "lambda:GetFunctionEventInvokeConfig", Err: err}
 	}
 	return out, nil
 }
@@ -161,7 +161,9 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 	case err != nil:
 		return "", []Problem{{Code: "input", Text: err.Error(), Warning: true}}
 	case value != full:
-		return value, []Problem{{Code: "input", Warning: true, Text: "its inputs exceed Lambda's limit for variables, so the suggested " + trigger.InputsVariable + " lists hashes: use the current layer, because an old layer runs those inputs without the lock"}}
+		text := "its inputs exceed Lambda's limit for variables, so the suggested " + trigger.InputsVariable +
+			" lists hashes: use the current layer, because an old layer runs those inputs without the lock"
+		return value, []Problem{{Code: "input", Text: text, Warning: true}}
 	}
 	return value, nil
 }
@@ -187,66 +189,99 @@ func newFunction(c types.FunctionConfiguration) *Function {
 	if at, err := time.Parse("2006-01-02T15:04:05Z0700", aws.ToString(c.LastModified)); err == nil {
 		f.Modified = at.UTC()
 	}
-	f.Logs = cmp.Or(aws.ToString(cmp.Or(c.LoggingConfig, &types.LoggingConfig{}).LogGroup), "/aws/lambda/"+f.Name)
+	logging := cmp.Or(c.LoggingConfig, &types.LoggingConfig{})
+	f.Logs = cmp.Or(aws.ToString(logging.LogGroup), "/aws/lambda/"+f.Name)
 	f.readEnvironment(cmp.Or(c.Environment, &types.EnvironmentResponse{}), c.Layers)
 	f.checkPlatform(c)
 	return f
 }
 
+// readEnvironment reads the function's settings, and decides whether and how it is adopted.
 func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []types.Layer) {
 	for _, l := range layers {
 		if strings.Contains(aws.ToString(l.Arn), ":layer:"+installation.Name+":") {
 			f.Layer = *l.Arn
 		}
 	}
-	hasLayer := f.Layer != ""
 	if env.Error != nil {
-		f.Adopted, f.MayIgnoreWrapper = hasLayer, true
+		f.Adopted = f.Layer != ""
+		f.MayIgnoreWrapper = true
 		f.warn("environment", "cannot read its environment variables, so default settings are assumed: allow kms:Decrypt on its key")
 		return
 	}
-	getenv := func(name string) string { return env.Variables[name] }
-	f.environmentSize = trigger.EnvironmentSize(env.Variables)
-	load, check := trigger.Load, wrapper.Check
-	if f.Go = mayBeGo(f.Runtime) && usesLibrary(getenv); f.Go {
-		load, check = trigger.LoadGo, adopt.Check
-	}
-	f.Config, _ = load(getenv) // check reports the error
-	errs, warnings := check(env.Variables)
-	f.checkSettings(env.Variables, load, errs)
-	for _, text := range warnings {
-		f.warn("endpoint", text)
-	}
+	f.readSettings(env.Variables)
 	if f.Go {
 		f.Adopted = true
-		if getenv(runapi.FenceVariable) != "" {
+		if env.Variables[runapi.FenceVariable] != "" {
 			f.warn("settings", runapi.FenceVariable+" has no effect without the wrapper: fence the writes with the run's Write, Checkpoint or Commit")
 		}
 		return
 	}
-	script, table := env.Variables[describe.WrapperVariable], env.Variables["SOLOTICK_LOCK_TABLE"]
+	script := env.Variables[describe.WrapperVariable]
+	f.classify(script, env.Variables["SOLOTICK_LOCK_TABLE"])
+	f.checkWrapper(script)
+	f.checkLayers(script, len(layers))
+}
+
+// readSettings sets Go and Config, and records the problems of the function's variables.
+func (f *Function) readSettings(variables map[string]string) {
+	getenv := func(name string) string { return variables[name] }
+	f.environmentSize = trigger.EnvironmentSize(variables)
+	f.Go = mayBeGo(f.Runtime) && usesLibrary(getenv)
+	load, check := trigger.Load, wrapper.Check
+	if f.Go {
+		load, check = trigger.LoadGo, adopt.Check
+	}
+	f.Config, _ = load(getenv) // check reports the error
+	errs, warnings := check(variables)
+	f.checkSettings(variables, load, errs)
+	for _, text := range warnings {
+		f.warn("endpoint", text)
+	}
+}
+
+// classify sets Managed, Adopted and Incomplete for a function that does not use the Go library. The
+// arguments are its wrapper script and its lock table, which can be empty.
+func (f *Function) classify(script, table string) {
 	wrapped := script == describe.WrapperPath
-	f.Managed = f.Config.Named() || table != "" && (!isShared(table) || !wrapped && !hasLayer)
-	f.Adopted, f.Incomplete = wrapped && !f.Managed, hasLayer && !wrapped && !f.Managed
+	hasLayer := f.Layer != ""
+	lacksWrapperAndLayer := !wrapped && !hasLayer
+	locksOnItsOwn := table != "" && (!isShared(table) || lacksWrapperAndLayer)
+	f.Managed = f.Config.Named() || locksOnItsOwn
+	f.Adopted = wrapped && !f.Managed
+	f.Incomplete = hasLayer && !wrapped && !f.Managed
+}
+
+// checkWrapper rejects another wrapper script, and a layer whose wrapper is not started.
+func (f *Function) checkWrapper(script string) {
+	wrapped := script == describe.WrapperPath
 	switch {
 	case script == webAdapter: // Check rejects it, so do not advise moving it
 	case f.Incomplete && script != "":
 		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", describe.WrapperVariable, script, describe.WrapperPath))
 	case script != "" && !wrapped:
 		f.reject("wrapper", "it has another wrapper: move the value of "+describe.WrapperVariable+" to SOLOTICK_WRAPPER")
-	case hasLayer && !wrapped:
+	case f.Layer != "" && !wrapped:
 		f.reject("wrapper", "it has the layer but runs without the lock: set "+describe.WrapperVariable+" to "+describe.WrapperPath)
 	}
+}
+
+// checkLayers rejects a function without the solotick layer, if it starts the wrapper or has no room
+// for the layer. A container image cannot have layers.
+func (f *Function) checkLayers(script string, layers int) {
+	if f.Layer != "" || f.Runtime == "" {
+		return
+	}
 	switch {
-	case hasLayer || f.Runtime == "":
-	case wrapped:
+	case script == describe.WrapperPath:
 		f.reject("layer", "the solotick layer is missing: add the layer whose ARN is in the SSM parameter "+installation.LayerParameter)
-		f.problems[len(f.problems)-1].mayRun = len(layers) > 0 // another layer may contain the wrapper
-	case len(layers) >= maxLayers:
+		f.lastProblem().mayRun = layers > 0 // another layer may contain the wrapper
+	case layers >= maxLayers:
 		f.reject("layer", fmt.Sprintf("it already has Lambda's maximum of %d layers: remove one", maxLayers))
 	}
 }
 
+// checkPlatform records the problems of the function's timeout, runtime and Lambda features.
 func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 	_, err := f.Config.Spec(f.Name, f.Timeout)
 	if short, ok := errors.AsType[*trigger.TimeoutError](err); ok && f.badSpec == "" {
@@ -256,7 +291,7 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 	if c.SnapStart != nil && c.SnapStart.ApplyOn == types.SnapStartApplyOnPublishedVersions {
 		f.reject("runtime", "the wrapper does not support SnapStart: turn it off")
 		_, qualifier := splitARN(aws.ToString(c.FunctionArn))
-		f.problems[len(f.problems)-1].mayRun = qualifier == "" // $LATEST has no snapshot
+		f.lastProblem().mayRun = qualifier == "" // $LATEST has no snapshot
 	}
 	if c.DurableConfig != nil {
 		f.reject("runtime", "the wrapper does not support durable functions")
@@ -274,6 +309,8 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 	}
 }
 
+// checkRuntime sets MayIgnoreWrapper and records one problem, unless the runtime is known to start
+// the wrapper.
 func (f *Function) checkRuntime() {
 	if startsWrapper(f.Runtime) {
 		return
@@ -295,7 +332,7 @@ func (f *Function) checkRuntime() {
 	default:
 		f.warn("runtime", fmt.Sprintf("runtime %s may ignore %s and run without the lock", f.Runtime, describe.WrapperVariable))
 	}
-	f.problems[len(f.problems)-1].untilLocked = true
+	f.lastProblem().untilLocked = true
 }
 
 // usesLibrary reports whether the variables of a function that [mayBeGo] show that it calls
@@ -321,8 +358,9 @@ func mayBeGo(runtime string) bool {
 // startsWrapper reports whether a runtime is known to support wrapper scripts.
 func startsWrapper(runtime string) bool {
 	older := []string{"nodejs4.3", "nodejs6.10", "nodejs8.10", "python2.7", "python3.6", "python3.7", "java8", "ruby2.5"}
-	version := strings.IndexAny(runtime, "0123456789")
-	return version > 0 && slices.Contains([]string{"nodejs", "python", "java", "dotnet", "ruby"}, runtime[:version]) && !slices.Contains(older, runtime)
+	languages := []string{"nodejs", "python", "java", "dotnet", "ruby"}
+	versionAt := strings.IndexAny(runtime, "0123456789")
+	return versionAt > 0 && slices.Contains(languages, runtime[:versionAt]) && !slices.Contains(older, runtime)
 }
 
 func (f *Function) reject(code, text string) {
@@ -332,6 +370,9 @@ func (f *Function) reject(code, text string) {
 func (f *Function) warn(code, text string) {
 	f.problems = append(f.problems, Problem{Code: code, Text: text, Warning: true})
 }
+
+// lastProblem returns the problem of the latest call of reject or warn.
+func (f *Function) lastProblem() *Problem { return &f.problems[len(f.problems)-1] }
 
 // Problems returns everything in the function's configuration and triggers that prevents or
 // weakens locking. A problem's text can quote the value of a solotick environment variable, so the
@@ -344,32 +385,46 @@ func (f *Function) Problems() []Problem {
 	if f.Partial {
 		all = append(all, Problem{Code: "schedule", Warning: true, Text: "some of its schedules were not read, because there are too many: pass the function's name to read them all"})
 	}
-	hidden := slices.ContainsFunc(all, func(p Problem) bool { return p.Code == "environment" })
 	for _, t := range f.Triggers {
-		if text, found := f.continuationProblem(t); found {
-			all = append(all, Problem{Code: "input", Text: text, Warning: t.Disabled})
-		} else if event, stuck := f.Config.Predict(t.Source); event.Guarantee == trigger.Unlocked {
-			risk := "bypasses the lock, even during a pause"
-			if f.Config.Native() {
-				risk = "is rejected by solotick.Start"
-			}
-			if stuck {
-				risk = "has a constant time, so it runs only once"
-			}
-			text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
-			all = append(all, Problem{Code: "input", Text: text, Warning: hidden || t.Disabled})
-		}
-		event, _ := f.Config.Predict(t.Source)
-		if _, valid := f.lock(event.Trigger); !valid && !slices.Contains(f.badVariables, trigger.NameVariable) {
-			all = append(all, Problem{Code: "settings", Text: fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)})
-		}
-		if f.Config.IgnoresTick(t.Source) {
-			text := fmt.Sprintf(`the input of %s is a default event with extra fields, so the current layer runs a duplicate delivery again: to run once per tick, remove "version" from the input`, t.Name())
-			all = append(all, Problem{Code: "input", Text: text, Warning: true})
-		}
-		if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {
-			all = append(all, Problem{Code: "schedule", Text: fmt.Sprintf("missed ticks of %s cannot be detected: %v", t.Name(), err), Warning: true})
-		}
+		all = append(all, f.triggerProblems(t)...)
 	}
 	return append(all, f.scheduleWarnings()...)
+}
+
+// triggerProblems returns the problems of one trigger's input, lock and schedule.
+func (f *Function) triggerProblems(t Trigger) (all []Problem) {
+	event, stuck := f.Config.Predict(t.Source)
+	if text, found := f.continuationProblem(t); found {
+		all = append(all, Problem{Code: "input", Text: text, Warning: t.Disabled})
+	} else if event.Guarantee == trigger.Unlocked {
+		all = append(all, f.unlockedInput(t, stuck))
+	}
+	if _, valid := f.lock(event.Trigger); !valid && !slices.Contains(f.badVariables, trigger.NameVariable) {
+		text := fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)
+		all = append(all, Problem{Code: "settings", Text: text})
+	}
+	if f.Config.IgnoresTick(t.Source) {
+		text := fmt.Sprintf(`the input of %s is a default event with extra fields, so the current layer runs a duplicate delivery again: to run once per tick, remove "version" from the input`, t.Name())
+		all = append(all, Problem{Code: "input", Text: text, Warning: true})
+	}
+	if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {
+		text := fmt.Sprintf("missed ticks of %s cannot be detected: %v", t.Name(), err)
+		all = append(all, Problem{Code: "schedule", Text: text, Warning: true})
+	}
+	return all
+}
+
+// unlockedInput describes a trigger whose input takes no lock, or has a constant time if stuck is set.
+// It is only a warning if the trigger is disabled, or if unreadable variables may declare the input.
+func (f *Function) unlockedInput(t Trigger, stuck bool) Problem {
+	risk := "bypasses the lock, even during a pause"
+	if f.Config.Native() {
+		risk = "is rejected by solotick.Start"
+	}
+	if stuck {
+		risk = "has a constant time, so it runs only once"
+	}
+	text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
+	variablesUnreadable := slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code == "environment" })
+	return Problem{Code: "input", Text: text, Warning: variablesUnreadable || t.Disabled}
 }

@@ -39,66 +39,101 @@ type Job struct {
 
 // Jobs returns the jobs of the adopted functions, sorted by name.
 func Jobs(functions []*Function) []Job {
-	var jobs []Job
-	index, count := map[string]int{}, map[string]int{}
-	locks := map[string][]string{} // by a trigger's job name
-	add := func(f *Function, t Trigger, event trigger.Event) {
-		j := newJob(f, t, event)
-		i, ok := index[j.Spec.Name]
-		if !ok {
-			i, jobs = len(jobs), append(jobs, j)
-			index[j.Spec.Name] = i
-			count[f.Name]++
-		} else if jobs[i].Trigger.Disabled && t.ARN != "" || jobs[i].Tickless() && !j.Tickless() && !t.Disabled {
-			j.byTrigger = jobs[i].byTrigger
-			jobs[i] = j
-		}
-		if name := f.jobName(t); t.ARN != "" && !slices.Contains(locks[name], j.Spec.Name) {
-			locks[name], jobs[i].byTrigger = append(locks[name], j.Spec.Name), append(jobs[i].byTrigger, name)
-		}
-	}
+	set := jobSet{index: map[string]int{}, count: map[string]int{}, locks: map[string][]string{}}
 	for _, f := range functions {
 		for _, t := range f.Triggers {
-			if event, _ := f.Config.Predict(t.Source); f.Adopted && event.Guarantee != trigger.Unlocked && f.upstream() == nil {
-				add(f, t, event)
+			event, _ := f.Config.Predict(t.Source)
+			if f.Adopted && event.Guarantee != trigger.Unlocked && !f.hasAfter() {
+				set.add(newJob(f, t, event))
 			}
 		}
 	}
 	for _, f := range functions {
-		if f.Adopted && count[f.Name] == 0 { // even without a schedule, another service may invoke it with ticks
-			add(f, Trigger{}, trigger.Event{})
+		if f.Adopted && set.count[f.Name] == 0 { // even without a schedule, another service may invoke it with ticks
+			set.add(newJob(f, Trigger{}, trigger.Event{}))
 		}
 	}
-	for i, j := range jobs {
-		// A name that several locks share must not select any of them, because it can also be
-		// the full name of one.
-		jobs[i].byTrigger = slices.DeleteFunc(j.byTrigger, func(name string) bool { return len(locks[name]) > 1 })
-		if name := j.Function.jobName(j.Trigger); count[j.Function.Name] == 1 {
-			jobs[i].Name = j.Function.Name
-		} else if strings.Contains(j.Name, "input/") && len(locks[name]) == 1 {
-			jobs[i].Name = name
-		}
-	}
-	slices.SortStableFunc(jobs, func(a, b Job) int { return cmp.Compare(a.Name, b.Name) })
-	return jobs
+	set.shortenNames()
+	slices.SortStableFunc(set.jobs, func(a, b Job) int { return cmp.Compare(a.Name, b.Name) })
+	return set.jobs
 }
 
+// jobSet collects one job for each lock.
+type jobSet struct {
+	jobs  []Job
+	index map[string]int      // the position in jobs, by lock
+	count map[string]int      // the number of jobs, by function name
+	locks map[string][]string // the locks that a trigger takes, by its [Function.jobName]
+}
+
+// add adds a job, or merges it with the job that has the same lock.
+func (s *jobSet) add(j Job) {
+	lock := j.Spec.Name
+	i, shared := s.index[lock]
+	if !shared {
+		i = len(s.jobs)
+		s.jobs = append(s.jobs, j)
+		s.index[lock] = i
+		s.count[j.Function.Name]++
+	} else if j.replaces(s.jobs[i]) {
+		j.byTrigger = s.jobs[i].byTrigger
+		s.jobs[i] = j
+	}
+	name := j.Function.jobName(j.Trigger)
+	if j.Trigger.ARN != "" && !slices.Contains(s.locks[name], lock) {
+		s.locks[name] = append(s.locks[name], lock)
+		s.jobs[i].byTrigger = append(s.jobs[i].byTrigger, name)
+	}
+}
+
+// replaces reports whether j represents a shared lock instead of an earlier job; see [Job.Trigger].
+func (j Job) replaces(earlier Job) bool {
+	followsDisabled := earlier.Trigger.Disabled && j.Trigger.ARN != ""
+	addsTicks := earlier.Tickless() && !j.Tickless() && !j.Trigger.Disabled
+	return followsDisabled || addsTicks
+}
+
+// shortenNames replaces each job's full name with a shorter one, if that selects only this job.
+func (s *jobSet) shortenNames() {
+	for i := range s.jobs {
+		j := &s.jobs[i]
+		// A name that several locks share must not select any of them, because it can also be
+		// the full name of one.
+		j.byTrigger = slices.DeleteFunc(j.byTrigger, func(name string) bool { return len(s.locks[name]) > 1 })
+		triggerName := j.Function.jobName(j.Trigger)
+		hasInputHash := strings.Contains(j.Name, "input/")
+		switch {
+		case s.count[j.Function.Name] == 1:
+			j.Name = j.Function.Name
+		case hasInputHash && len(s.locks[triggerName]) == 1:
+			j.Name = triggerName
+		}
+	}
+}
+
+// newJob returns the job for a trigger's event, with its full name. A job without After gets the
+// trigger's schedule, or no schedule if that is invalid.
 func newJob(f *Function, t Trigger, event trigger.Event) Job {
 	lock, valid := f.lock(event.Trigger)
 	spec, _ := f.settings() // Job.Problem reports the error
-	spec.Name, spec.Timeout, spec.Retries = lock, f.Timeout, lambdaRetries
+	spec.Name = lock
+	spec.Timeout = f.Timeout
+	spec.Retries = lambdaRetries
 	if spec.FinishWithin > 0 {
 		spec.Retries = 0 // FinishWithin covers Lambda's retries
 	}
 	if spec.After != "" { // its schedule is a setting
 		spec.After = cmp.Or(f.after.locks, spec.After)
 		if f.after.cron != "" {
-			spec.Schedule, spec.TimeZone = f.after.cron, f.after.zone
+			spec.Schedule = f.after.cron
+			spec.TimeZone = f.after.zone
 		}
 	} else if _, err := schedule.Parse(t.Schedule, t.TimeZone); err == nil {
-		spec.Schedule, spec.TimeZone = t.Schedule, t.TimeZone
+		spec.Schedule = t.Schedule
+		spec.TimeZone = t.TimeZone
 	} else {
-		spec.Schedule, spec.TimeZone = "", ""
+		spec.Schedule = ""
+		spec.TimeZone = ""
 	}
 	j := Job{Spec: spec, Function: f, Trigger: t, Guarantee: event.Guarantee, badName: !valid}
 	j.Name = j.fullName()
@@ -124,8 +159,12 @@ func (f *Function) suffix(lock string) string {
 // lock name, FUNCTION#TRIGGER, FUNCTION:ALIAS, or the function's name or ARN.
 func (j Job) Matches(name string) bool {
 	f := j.Function
-	return slices.Contains([]string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}, name) || slices.Contains(j.byTrigger, name) ||
-		j.Trigger.ARN != "" && name == f.Target()+"#"+j.Trigger.Name()
+	names := []string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}
+	names = append(names, j.byTrigger...)
+	if j.Trigger.ARN != "" {
+		names = append(names, f.Target()+"#"+j.Trigger.Name())
+	}
+	return slices.Contains(names, name)
 }
 
 // Unverified returns a warning if the function may run without the wrapper, and "" otherwise. A
@@ -149,15 +188,21 @@ func Bypassing(functions []*Function, name, lock string) (Trigger, bool) {
 			if now, _ := f.Config.Predict(t.Source); f.Adopted && now.Guarantee != trigger.Unlocked {
 				continue
 			}
-			// An input that is not JSON fails to load, and never had a lock.
-			declared, _ := trigger.Load(func(v string) string { return map[string]string{trigger.InputsVariable: "[" + t.Input + "]"}[v] })
-			before, _ := declared.Predict(t.Source)
-			if name == f.Name || name == f.jobName(t) || before.Guarantee != trigger.Unlocked && lock == f.Lock(before.Trigger) {
+			if name == f.Name || name == f.jobName(t) || f.wouldLock(t, lock) {
 				return t, true
 			}
 		}
 	}
 	return Trigger{}, false
+}
+
+// wouldLock reports whether a trigger would take the lock if [trigger.InputsVariable] listed its input.
+func (f *Function) wouldLock(t Trigger, lock string) bool {
+	variables := map[string]string{trigger.InputsVariable: "[" + t.Input + "]"}
+	// An input that is not JSON fails to load, and never had a lock.
+	config, _ := trigger.Load(func(name string) string { return variables[name] })
+	event, _ := config.Predict(t.Source)
+	return event.Guarantee != trigger.Unlocked && lock == f.Lock(event.Trigger)
 }
 
 // Unread reports whether a search may have missed the job with this Name, because it did not read

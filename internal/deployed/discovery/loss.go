@@ -39,18 +39,20 @@ func (t *targeted) noteUnlocked(alias *Function) {
 // without solotick.
 func Loss(functions []*Function, name, triggerName string) (reason string, bypassed bool) {
 	matches := func(other string) bool { return triggerName == "" || other == triggerName }
-	takesLock := func(f *Function, t Trigger) bool {
-		event, _ := f.Config.Predict(t.Source)
-		return t.Name() == triggerName && !t.Disabled && event.Guarantee != trigger.Unlocked
-	}
 	for _, f := range functions {
 		if f.Name != FunctionName(name) || !f.Adopted {
 			continue
 		}
 		if i := slices.IndexFunc(f.unlocked, func(t unlockedTrigger) bool { return matches(t.name) }); i >= 0 {
-			return f.unlocked[i].name + " invokes " + f.unlocked[i].target + ", which lacks solotick, so runs can overlap and ignore a pause", true
+			t := f.unlocked[i]
+			return t.name + " invokes " + t.target + ", which lacks solotick, so runs can overlap and ignore a pause", true
 		}
-		if slices.ContainsFunc(f.encrypted, matches) || slices.ContainsFunc(f.Triggers, func(t Trigger) bool { return takesLock(f, t) }) {
+		unreadable := slices.ContainsFunc(f.encrypted, matches)
+		takesLock := func(t Trigger) bool {
+			event, _ := f.Config.Predict(t.Source)
+			return t.Name() == triggerName && !t.Disabled && event.Guarantee != trigger.Unlocked
+		}
+		if unreadable || slices.ContainsFunc(f.Triggers, takesLock) {
 			return "", false
 		}
 		reason = cmp.Or(triggerName, "its trigger") + " was deleted or no longer starts the job, so no new tick starts"

@@ -40,11 +40,13 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 			byTarget[targetOf(s)] = append(byTarget[targetOf(s)], s)
 		}
 	}
-	unread := rotate(ctx, f, "", byTarget, func() bool { return len(f.failures) > 0 }, func(all []types.ScheduleSummary) {
+	hasFailed := func() bool { return len(f.failures) > 0 }
+	unread := rotate(ctx, f, "", byTarget, hasFailed, func(all []types.ScheduleSummary) {
 		read, complete := f.readSchedules(ctx, "", all)
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		triggers, partial = append(triggers, read...), partial || !complete
+		triggers = append(triggers, read...)
+		partial = partial || !complete
 	})
 	if len(f.failures) > 0 {
 		return nil, false, f.failures[0]

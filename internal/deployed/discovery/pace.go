@@ -9,7 +9,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/internal/base/wait"
@@ -29,29 +28,17 @@ const (
 	starvedAttempts = 3
 )
 
-// TagReader returns a function that reads the tags of a function by its unqualified ARN. Concurrent
-// calls share one rate limit.
-func TagReader(cfg aws.Config) func(ctx context.Context, arn string) (map[string]string, error) {
-	client := lambda.NewFromConfig(paced(cfg, lambdaRate))
-	return func(ctx context.Context, arn string) (map[string]string, error) {
-		out, err := client.ListTags(ctx, &lambda.ListTagsInput{Resource: &arn})
-		if err != nil {
-			return nil, err
-		}
-		return out.Tags, nil
-	}
-}
-
 // paced returns a configuration whose clients start at most the given number of operations per
 // second and keep retrying while they are throttled.
 func paced(cfg aws.Config, rate int) aws.Config {
+	interval := time.Second / time.Duration(rate)
 	var mu sync.Mutex
-	var next time.Time
+	var next time.Time // when the next operation may start
 	reserve := func() time.Duration {
 		mu.Lock()
 		defer mu.Unlock()
 		delay := max(time.Until(next), 0)
-		next = time.Now().Add(delay + time.Second/time.Duration(rate))
+		next = time.Now().Add(delay + interval)
 		return delay
 	}
 	pace := middleware.InitializeMiddlewareFunc("Pace", func(ctx context.Context, in middleware.InitializeInput, h middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
@@ -63,12 +50,13 @@ func paced(cfg aws.Config, rate int) aws.Config {
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(s *middleware.Stack) error { return s.Initialize.Add(pace, middleware.Before) })
 	// Retries have a fixed delay, so new operations could use up the quota before each of them.
 	backoff := retry.BackoffDelayerFunc(func(attempt int, err error) (time.Duration, error) {
-		if attempt < starvedAttempts || !retry.IsErrorThrottles(retry.DefaultThrottles).IsErrorThrottle(err).Bool() {
+		throttled := retry.IsErrorThrottles(retry.DefaultThrottles).IsErrorThrottle(err).Bool()
+		if attempt < starvedAttempts || !throttled {
 			return retry.NewExponentialJitterBackoff(maxBackoff).BackoffDelay(attempt, err)
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if after := time.Now().Add(maxBackoff + time.Second/time.Duration(rate)); after.After(next) {
+		if after := time.Now().Add(maxBackoff + interval); after.After(next) {
 			next = after
 		}
 		return maxBackoff, nil
@@ -76,7 +64,9 @@ func paced(cfg aws.Config, rate int) aws.Config {
 	cfg.RetryMaxAttempts = 0 // a profile's max_attempts would override the retryer
 	cfg.Retryer = func() aws.Retryer {
 		return retry.NewStandard(func(o *retry.StandardOptions) {
-			o.MaxAttempts, o.Backoff, o.RateLimiter = maxAttempts, backoff, ratelimit.None
+			o.MaxAttempts = maxAttempts
+			o.Backoff = backoff
+			o.RateLimiter = ratelimit.None
 		})
 	}
 	return cfg

@@ -78,10 +78,10 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 	}
 	if f.cut[listFunctions] { // a function's upstream job may not be listed
 		for _, fn := range found {
-			fn.Partial = fn.Partial || fn.upstream() != nil
+			fn.Partial = fn.Partial || fn.hasAfter()
 		}
 	}
-	if slices.ContainsFunc(found, func(f *Function) bool { return f.upstream() != nil }) {
+	if slices.ContainsFunc(found, (*Function).hasAfter) {
 		resolveAfter(found)
 	}
 	r := Result{Functions: found, Next: f.next, Behind: f.slow, listed: len(f.cut) == 0, partial: map[string]bool{}}
@@ -92,7 +92,8 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 		}
 	}
 	if len(f.cut) > 0 {
-		r.Behind = slices.Min(slices.Collect(maps.Keys(f.cut))) + " did not finish in time"
+		actions := slices.Sorted(maps.Keys(f.cut))
+		r.Behind = actions[0] + " did not finish in time"
 	}
 	return r, cmp.Or(f.failures...)
 }
@@ -102,6 +103,7 @@ func (f *finder) past(percent int) bool {
 	return !f.deadline.IsZero() && !time.Now().Before(f.at(percent))
 }
 
+// at returns when the search will have used a percentage of its time. The search must have a deadline.
 func (f *finder) at(percent int) time.Time {
 	return f.began.Add(f.deadline.Sub(f.began) / 100 * time.Duration(percent))
 }
@@ -120,7 +122,7 @@ func outOfTime(ctx context.Context) bool { return errors.Is(context.Cause(ctx), 
 // records that and returns nil.
 func (f *finder) listingError(ctx context.Context, action string, err error) error {
 	if !outOfTime(ctx) {
-		return &RequestError{action, err}
+		return &RequestError{Action: action, Err: err}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -128,9 +130,10 @@ func (f *finder) listingError(ctx context.Context, action string, err error) err
 	return nil
 }
 
+// cutError returns an error if a listing ran out of time.
 func (f *finder) cutError(action string) error {
 	if f.cut[action] {
-		return &RequestError{action, fmt.Errorf("%w: %w", errOutOfTime, context.DeadlineExceeded)}
+		return &RequestError{Action: action, Err: fmt.Errorf("%w: %w", errOutOfTime, context.DeadlineExceeded)}
 	}
 	return nil
 }
@@ -140,7 +143,7 @@ func (f *finder) triggersCut() bool {
 	return f.cut[listRules] || f.cut[listTargets] || f.cut[listSchedules]
 }
 
-// fail records the error of a request for one function, if any.
+// fail records the error of a request for one function, unless err is nil or the search ran out of time.
 func (f *finder) fail(ctx context.Context, err error) {
 	if err != nil && !outOfTime(ctx) {
 		f.mu.Lock()
@@ -156,7 +159,8 @@ func rotate[T any](ctx context.Context, f *finder, list string, items map[string
 	keys := slices.Sorted(maps.Keys(items))
 	start, _ := slices.BinarySearch(keys, f.from[list])
 	keys = slices.Concat(keys[start:], keys[:start])
-	started, finished := 0, make([]bool, len(keys))
+	started := 0
+	finished := make([]bool, len(keys))
 	take := func() (i int, ok bool) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -183,10 +187,11 @@ func rotate[T any](ctx context.Context, f *finder, list string, items map[string
 			unread = append(unread, items[key])
 		}
 	}
-	// The first items had all the time. Starting with them again would block the rest of the list.
-	first := min(started, readers)
-	if i := slices.Index(finished[first:], false); i >= 0 && list != "" {
-		f.next[list] = keys[first+i]
+	// The next search starts at the first unfinished item after those that the workers began with. Those
+	// had all the time, so starting with them again would block the rest of the list.
+	initial := min(started, readers)
+	if i := slices.Index(finished[initial:], false); i >= 0 && list != "" {
+		f.next[list] = keys[initial+i]
 	}
 	return unread
 }

@@ -19,7 +19,8 @@ import (
 // alias.
 func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	rules := map[string]types.Rule{}
-	for in := (&eventbridge.ListRulesInput{Limit: aws.Int32(pageSize)}); ; {
+	in := &eventbridge.ListRulesInput{Limit: aws.Int32(pageSize)}
+	for {
 		page, err := f.rules.ListRules(ctx, in)
 		if err != nil {
 			return nil, f.listingError(ctx, listRules, err)
@@ -29,17 +30,20 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 				rules[aws.ToString(r.Name)] = r
 			}
 		}
-		if in.NextToken = page.NextToken; aws.ToString(in.NextToken) == "" {
+		if aws.ToString(page.NextToken) == "" {
 			break
 		}
+		in.NextToken = page.NextToken
 	}
 	var all []Trigger
 	var failed error
-	unread := rotate(ctx, f, "rules", rules, func() bool { return failed != nil }, func(r types.Rule) {
+	hasFailed := func() bool { return failed != nil }
+	unread := rotate(ctx, f, "rules", rules, hasFailed, func(r types.Rule) {
 		triggers, err := f.readRule(ctx, r)
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		all, failed = append(all, triggers...), cmp.Or(failed, err)
+		all = append(all, triggers...)
+		failed = cmp.Or(failed, err)
 	})
 	if len(unread) > 0 && failed == nil {
 		failed = f.listingError(ctx, listTargets, ctx.Err())
@@ -48,8 +52,10 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	return all, failed
 }
 
+// readRule returns one trigger for each target of a rule, and none if the rule was deleted.
 func (f *finder) readRule(ctx context.Context, rule types.Rule) (all []Trigger, _ error) {
-	for in := (&eventbridge.ListTargetsByRuleInput{Rule: rule.Name}); ; {
+	in := &eventbridge.ListTargetsByRuleInput{Rule: rule.Name}
+	for {
 		page, err := f.rules.ListTargetsByRule(ctx, in)
 		if _, deleted := errors.AsType[*types.ResourceNotFoundException](err); deleted {
 			return nil, nil
@@ -60,16 +66,24 @@ func (f *finder) readRule(ctx context.Context, rule types.Rule) (all []Trigger, 
 		for _, target := range page.Targets {
 			s := trigger.Source{ARN: aws.ToString(rule.Arn), Input: aws.ToString(target.Input)}
 			if path := aws.ToString(target.InputPath); path != "" {
-				s.Input, s.Paths = "<path>", map[string]string{"path": path}
+				s.Input = "<path>"
+				s.Paths = map[string]string{"path": path}
 			}
 			if t := target.InputTransformer; t != nil {
-				s.Input, s.Paths = aws.ToString(t.InputTemplate), map[string]string{}
+				s.Input = aws.ToString(t.InputTemplate)
+				s.Paths = map[string]string{}
 				maps.Copy(s.Paths, t.InputPathsMap)
 			}
-			all = append(all, Trigger{Source: s, Schedule: *rule.ScheduleExpression, Disabled: rule.State == types.RuleStateDisabled, target: aws.ToString(target.Arn)})
+			all = append(all, Trigger{
+				Source:   s,
+				Schedule: *rule.ScheduleExpression,
+				Disabled: rule.State == types.RuleStateDisabled,
+				target:   aws.ToString(target.Arn),
+			})
 		}
-		if in.NextToken = page.NextToken; aws.ToString(in.NextToken) == "" {
+		if aws.ToString(page.NextToken) == "" {
 			return all, nil
 		}
+		in.NextToken = page.NextToken
 	}
 }

@@ -52,7 +52,8 @@ func (c *Cache) keep(listed []types.ScheduleSummary) {
 	kept := map[string]cachedSchedule{}
 	for _, s := range listed {
 		old, ok := c.schedules[aws.ToString(s.Arn)]
-		if ok && s.LastModificationDate != nil && old.modified.Equal(*s.LastModificationDate) && old.state == s.State {
+		sameDate := s.LastModificationDate != nil && old.modified.Equal(*s.LastModificationDate)
+		if ok && sameDate && old.state == s.State {
 			kept[aws.ToString(s.Arn)] = old
 		}
 	}
@@ -92,13 +93,18 @@ func (f *finder) readSchedules(ctx context.Context, target string, all []types.S
 	uncached := map[string]types.ScheduleSummary{} // the keys sort by age
 	for _, s := range all {
 		if cached, ok := f.Cache.get(aws.ToString(s.Arn)); !ok {
-			uncached[fmt.Sprintf("%020d %s", aws.ToTime(s.CreationDate).UnixMilli(), aws.ToString(s.Arn))] = s
+			key := fmt.Sprintf("%020d %s", aws.ToTime(s.CreationDate).UnixMilli(), aws.ToString(s.Arn))
+			uncached[key] = s
 		} else if cached.recurring != nil {
 			triggers = append(triggers, scheduleTrigger(cached.recurring))
 		}
 	}
-	wasted, failed := 0, false
-	stop := func() bool { return failed || (len(f.Names) == 0 && wasted >= maxOneTime) }
+	wasted := 0
+	failed := false
+	stop := func() bool {
+		tooManyOneTime := len(f.Names) == 0 && wasted >= maxOneTime
+		return failed || tooManyOneTime
+	}
 	read := func(s types.ScheduleSummary) {
 		t, recurring, err := f.readSchedule(ctx, s)
 		f.fail(ctx, err)
@@ -114,12 +120,14 @@ func (f *finder) readSchedules(ctx context.Context, target string, all []types.S
 		}
 	}
 	oldest := map[string]types.ScheduleSummary{}
-	for _, key := range slices.Sorted(maps.Keys(uncached))[:min(len(uncached), oldestSchedules)] {
+	byAge := slices.Sorted(maps.Keys(uncached))
+	for _, key := range byAge[:min(len(byAge), oldestSchedules)] {
 		oldest[key] = uncached[key]
 		delete(uncached, key)
 	}
-	unread := len(rotate(ctx, f, "", oldest, stop, read)) + len(rotate(ctx, f, target, uncached, stop, read))
-	return triggers, unread == 0 && !failed
+	unreadOldest := rotate(ctx, f, "", oldest, stop, read)
+	unreadOthers := rotate(ctx, f, target, uncached, stop, read)
+	return triggers, len(unreadOldest)+len(unreadOthers) == 0 && !failed
 }
 
 // readSchedule reports false for a schedule that is deleted or fires only once.
@@ -132,7 +140,7 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 		return Trigger{Source: trigger.Source{ARN: aws.ToString(s.Arn)}, target: targetOf(s), encrypted: true}, true, nil
 	}
 	if err != nil {
-		return Trigger{}, false, &RequestError{"scheduler:GetSchedule", err}
+		return Trigger{}, false, &RequestError{Action: "scheduler:GetSchedule", Err: err}
 	}
 	cached := cachedSchedule{modified: aws.ToTime(out.LastModificationDate), state: out.State}
 	if out.Target == nil || strings.HasPrefix(aws.ToString(out.ScheduleExpression), "at(") {
@@ -147,9 +155,12 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 
 func scheduleTrigger(s *scheduler.GetScheduleOutput) Trigger {
 	t := Trigger{
-		Source: trigger.Source{ARN: aws.ToString(s.Arn), Input: aws.ToString(s.Target.Input)}, target: aws.ToString(s.Target.Arn),
-		Schedule: aws.ToString(s.ScheduleExpression), TimeZone: aws.ToString(s.ScheduleExpressionTimezone),
-		OutsideDates: OutsideDates(s, time.Now()), Ends: aws.ToTime(s.EndDate),
+		Source:       trigger.Source{ARN: aws.ToString(s.Arn), Input: aws.ToString(s.Target.Input)},
+		Schedule:     aws.ToString(s.ScheduleExpression),
+		TimeZone:     aws.ToString(s.ScheduleExpressionTimezone),
+		OutsideDates: OutsideDates(s, time.Now()),
+		Ends:         aws.ToTime(s.EndDate),
+		target:       aws.ToString(s.Target.Arn),
 	}
 	t.Disabled = t.OutsideDates || s.State == types.ScheduleStateDisabled
 	if w := s.FlexibleTimeWindow; w != nil {
@@ -161,7 +172,8 @@ func scheduleTrigger(s *scheduler.GetScheduleOutput) Trigger {
 // OutsideDates reports whether a schedule is enabled, but before its start date or after its end date.
 func OutsideDates(s *scheduler.GetScheduleOutput, now time.Time) bool {
 	ended := s.EndDate != nil && s.EndDate.Before(now)
-	return s.State != types.ScheduleStateDisabled && (ended || aws.ToTime(s.StartDate).After(now))
+	notStarted := aws.ToTime(s.StartDate).After(now)
+	return s.State != types.ScheduleStateDisabled && (ended || notStarted)
 }
 
 // isKeyError reports whether a request failed because KMS denied access to a key. It checks

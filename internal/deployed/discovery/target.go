@@ -19,6 +19,7 @@ type targeted struct {
 	schedules map[string][]types.ScheduleSummary // by qualifier
 }
 
+// qualifiers returns the aliases and versions that have a trigger, sorted. It uses "" for $LATEST.
 func (t *targeted) qualifiers() []string {
 	all := slices.Concat(slices.Collect(maps.Keys(t.rules)), slices.Collect(maps.Keys(t.schedules)))
 	slices.Sort(all)
@@ -31,7 +32,7 @@ func (f *finder) group(rules []Trigger, schedules []types.ScheduleSummary) map[s
 	lookup := func(target string) (_ *targeted, qualifier string) {
 		arn, qualifier := splitARN(target)
 		if fn := f.functions[arn]; fn != nil && all[arn] == nil {
-			all[arn] = &targeted{fn, map[string][]Trigger{}, map[string][]types.ScheduleSummary{}}
+			all[arn] = &targeted{function: fn, rules: map[string][]Trigger{}, schedules: map[string][]types.ScheduleSummary{}}
 		}
 		return all[arn], qualifier
 	}
@@ -53,10 +54,11 @@ func (f *finder) isFree(t *targeted) bool {
 	if !slices.Equal(t.qualifiers(), []string{""}) {
 		return false
 	}
-	return !f.selects(t.function) || !slices.ContainsFunc(t.schedules[""], func(s types.ScheduleSummary) bool {
+	uncached := func(s types.ScheduleSummary) bool {
 		_, cached := f.Cache.get(aws.ToString(s.Arn))
 		return !cached
-	})
+	}
+	return !f.selects(t.function) || !slices.ContainsFunc(t.schedules[""], uncached)
 }
 
 // readTargets gives the selected functions their triggers, or marks them as partial.
@@ -68,12 +70,16 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 			isUpstream[FunctionName(name)] = true
 		}
 	}
-	upstream, adopted, unadopted := map[string]*targeted{}, map[string]*targeted{}, map[string]*targeted{}
+	upstream := map[string]*targeted{}
+	adopted := map[string]*targeted{}
+	unadopted := map[string]*targeted{}
 	for _, t := range f.group(rules, schedules) {
-		switch fn := t.function; {
+		fn := t.function
+		lockIsUpstream := fn.Config.Name != "" && isUpstream[FunctionName(fn.Config.Name)]
+		switch {
 		case f.isFree(t):
 			f.readTargeted(ctx, t)
-		case isUpstream[fn.Name] || (fn.Config.Name != "" && isUpstream[FunctionName(fn.Config.Name)]):
+		case isUpstream[fn.Name] || lockIsUpstream:
 			upstream[fn.Name] = t
 		case f.Skip != nil && f.Skip(fn):
 			fn.Partial = true
@@ -87,7 +93,9 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 		f.slow = fmt.Sprintf("%d functions that other jobs run after were not read", unread)
 	}
 	unread := f.readList(ctx, "adopted", adopted, adoptedShare)
-	if read := len(adopted) - unread; read*maxSearches < len(adopted) && len(f.failures) == 0 {
+	read := len(adopted) - unread
+	tooSlow := read*maxSearches < len(adopted)
+	if tooSlow && len(f.failures) == 0 {
 		f.slow = fmt.Sprintf("only %d of %d adopted functions were read", read, len(adopted))
 	}
 	f.readList(ctx, "unadopted", unadopted, unadoptedShare)
@@ -104,6 +112,8 @@ func (f *finder) readList(ctx context.Context, list string, all map[string]*targ
 	return len(unread)
 }
 
+// readTargeted reads the aliases and versions of one function, and gives the selected ones their
+// triggers. An encrypted schedule becomes a warning instead.
 func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 	for _, qualifier := range t.qualifiers() {
 		fn := t.function
@@ -135,7 +145,10 @@ func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 func (f *finder) readQualified(ctx context.Context, latest *Function, qualifier string) *Function {
 	published, exists, err := f.readFunction(ctx, latest.Name, &qualifier)
 	f.fail(ctx, err)
-	if latest.Partial = latest.Partial || err != nil; !exists {
+	if err != nil {
+		latest.Partial = true
+	}
+	if !exists {
 		return nil
 	}
 	if latest.Adopted && !published.Adopted {

@@ -22,7 +22,8 @@ func (f *Function) scheduleWarnings() (all []Problem) {
 		if t.Disabled || event.Guarantee == trigger.Unlocked {
 			continue
 		}
-		if first := monitored[f.Lock(event.Trigger)]; first.ARN != "" && first.ARN != t.ARN {
+		first := monitored[f.Lock(event.Trigger)]
+		if first.ARN != "" && first.ARN != t.ARN {
 			warn(fmt.Sprintf("missed ticks of %s cannot be detected, because it shares a lock with %s: %s", t.Name(), first.Name(), f.separateLocks()))
 		}
 		text := schedule.WindowWarning(job.Spec{Schedule: t.Schedule, TimeZone: t.TimeZone}, t.Window, time.Now())

@@ -49,6 +49,7 @@ type changes struct {
 	storeOnly []alert.Record
 }
 
+// add records an update. Its record is published if it alerts, and otherwise stored if it has changed.
 func (ch *changes) add(u alert.Update) {
 	ch.updates = append(ch.updates, u)
 	if u.Alerts {
@@ -65,7 +66,8 @@ func (c *check) update(p polledJob) alert.Update {
 	p.Incomplete = p.err != nil
 	r := before.WithJob(p.job, c.began)
 	// A lost job is not polled, so this trigger was removed on purpose.
-	if retired := before.HadTrigger() && !r.HadTrigger(); retired && p.job.Found != nil && p.job.Problem == "" {
+	retired := before.HadTrigger() && !r.HadTrigger()
+	if retired && p.job.Found != nil && p.job.Problem == "" {
 		return alert.Update{Before: before, After: r.Retire(p.at), Alerts: true, Observation: p.Observation, At: p.at}
 	}
 	r = r.Next(p.Observation, p.at)
@@ -80,6 +82,7 @@ func (c *check) update(p polledJob) alert.Update {
 	return alert.Update{Before: before, After: r, Alerts: alerts, Observation: p.Observation, At: p.at}
 }
 
+// findChanges returns the next records of a check's polled, lost and removed jobs.
 func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	functions := map[string]bool{}
 	for _, p := range c.polled {
@@ -95,9 +98,9 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	}
 	for _, before := range c.gone {
 		r, lock := o.disappear(ctx, c, before)
-		if lock.Chain == nil && r.Job.Schedule == "" && functions[r.Name()] {
-			// The function still exists and now has its first trigger. The trigger's job replaces
-			// this record, so no alert is needed.
+		gotFirstTrigger := r.Job.Schedule == "" && functions[r.Name()]
+		if lock.Chain == nil && gotFirstTrigger {
+			// The trigger's job replaces this record, so no alert is needed.
 			ch.storeOnly = append(ch.storeOnly, r)
 		} else {
 			ch.add(alert.Update{Before: before, After: r, Alerts: true, At: time.Now()})
@@ -106,6 +109,7 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	return ch
 }
 
+// report queues the check's alert events, sends its SNS messages and stores the changed records.
 func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
 	ch := o.findChanges(ctx, c)
 	count := map[alert.State]int{}
@@ -126,8 +130,9 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 		for _, batch := range alert.Batches(slices.DeleteFunc(changed, stale)) {
 			failures = append(failures, m.publish(ctx, o, batch))
 		}
-		saved := writeEach(ctx, slices.DeleteFunc(storeOnly, stale), func(r alert.Record) error { return m.Save(ctx, r) })
-		return errors.Join(append(failures, saved...)...)
+		save := func(r alert.Record) error { return m.Save(ctx, r) }
+		failures = append(failures, writeEach(ctx, slices.DeleteFunc(storeOnly, stale), save)...)
+		return errors.Join(failures...)
 	})
 }
 
@@ -137,7 +142,7 @@ func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record
 	if err := m.Publisher.Publish(ctx, batch); err != nil {
 		return err
 	}
-	return errors.Join(writeEach(ctx, batch, func(r alert.Record) error {
+	errs := writeEach(ctx, batch, func(r alert.Record) error {
 		change, reason := r.Change()
 		o.Logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", change.String()), slog.String("reason", reason))
 		// Mark the job as disabled. If it reappears, the ticks during its absence then do not count
@@ -151,7 +156,8 @@ func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record
 			}
 		}
 		return m.Save(ctx, r)
-	})...)
+	})
+	return errors.Join(errs...)
 }
 
 // alarms logs the lines "job overdue" and "job failing", which raise a job's overdue alarm. See also
@@ -171,8 +177,10 @@ func (alarms) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, e
 			continue
 		}
 		name := slog.String("job", p.job.Spec.Name)
-		switch state, reason := p.Problem(true); {
-		case state == alert.Disabled, state == alert.Failing && p.job.Problem != "": // the frozen template counts only this line
+		state, reason := p.Problem(true)
+		cannotRun := state == alert.Failing && p.job.Problem != ""
+		switch {
+		case state == alert.Disabled, cannotRun: // the frozen template counts only this line
 			o.Logger.LogAttrs(ctx, slog.LevelError, "job overdue", name, slog.String("reason", reason))
 		case state == alert.Failing && p.job.Spec.FinishWithin > 0:
 			o.Logger.LogAttrs(ctx, slog.LevelError, "job failing", name, slog.String("reason", reason))
@@ -188,7 +196,9 @@ func (alarms) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, e
 // by itself.
 func (alarms) onEvent(ctx context.Context, o *Observer, d events.Detail) {
 	o.logGap(ctx, d)
-	if r, is := d.(events.RunEnded); is && r.Outcome == string(singleton.Completed) && len(r.Skipped) > 0 && !o.skippedEarlierToday(ctx, r) {
+	r, ended := d.(events.RunEnded)
+	completedWithSkips := ended && r.Outcome == string(singleton.Completed) && len(r.Skipped) > 0
+	if completedWithSkips && !o.skippedEarlierToday(ctx, r) {
 		o.Logger.LogAttrs(ctx, slog.LevelError, "job failing", slog.String("job", r.Job), slog.String("reason", "a tick completed with skipped items"), slog.Any("skipped", r.Skipped))
 	}
 }
@@ -203,7 +213,8 @@ const (
 func writeEach[T any](ctx context.Context, items []T, write func(T) error) []error {
 	began := time.Now()
 	return wait.Each(items, concurrentChecks, func(i int, item T) error {
-		wait.For(ctx, time.Duration(i-writeBurst)*writeInterval-time.Since(began)) // write reports a cancellation
+		due := began.Add(time.Duration(i-writeBurst) * writeInterval)
+		wait.For(ctx, time.Until(due)) // write reports a cancellation
 		return write(item)
 	})
 }

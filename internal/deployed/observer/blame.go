@@ -23,17 +23,20 @@ func blame(err error) error {
 	return jobError{err}
 }
 
+// isOutage reports whether an error can affect all jobs: a failed, canceled or timed out request.
 func isOutage(err error) bool {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		// With this code, DynamoDB rejects one key or item, as for its size. It also reports a KMS key
 		// that is disabled or awaits deletion, which affects the whole table.
 		return api.ErrorCode() != "ValidationException" || strings.HasPrefix(api.ErrorMessage(), "KMS")
 	}
-	return errors.As(err, new(*smithy.OperationError)) || errors.Is(err, context.Canceled) ||
-		errors.As(err, new(interface{ Timeout() bool }))
+	requestFailed := errors.As(err, new(*smithy.OperationError))
+	mayBeTimeout := errors.As(err, new(interface{ Timeout() bool }))
+	return requestFailed || errors.Is(err, context.Canceled) || mayBeTimeout
 }
 
-// split separates the text of a [jobError] from any other error. It logs the text.
+// split returns a [jobError] as the text for the job's alert, and logs it. It returns any other error
+// unchanged.
 func (o *Observer) split(ctx context.Context, j catalog.Job, err error) (own string, shared error) {
 	if !errors.As(err, new(jobError)) {
 		return "", err
@@ -44,13 +47,14 @@ func (o *Observer) split(ctx context.Context, j catalog.Job, err error) (own str
 
 // reportFailures reports the jobs that were healthy until the observer tried to continue them. The
 // failures argument has a text or "" for each polled job.
-func (o *Observer) reportFailures(ctx context.Context, c *check, failures []string) (err error) {
+func (o *Observer) reportFailures(ctx context.Context, c *check, failures []string) error {
 	late := &check{Listing: c.Listing, full: c.full, began: c.began, long: c.long}
 	for i, p := range c.polled {
-		if failures[i] != "" {
-			o.share(ctx, p.job, p.Lock, failures[i])
+		if failures[i] == "" {
+			continue
 		}
-		if failures[i] != "" && p.Failure == "" && p.Overdue.IsZero() {
+		o.share(ctx, p.job, p.Lock, failures[i])
+		if p.Failure == "" && p.Overdue.IsZero() {
 			p.Failure = failures[i]
 			late.polled = append(late.polled, p)
 		}
@@ -58,8 +62,11 @@ func (o *Observer) reportFailures(ctx context.Context, c *check, failures []stri
 	if len(late.polled) == 0 {
 		return nil
 	}
-	if late.known, err = o.Alerts.Load(ctx); err == nil {
-		_, err = o.Alerts.report(ctx, o, late)
+	known, err := o.Alerts.Load(ctx)
+	if err != nil {
+		return err
 	}
+	late.known = known
+	_, err = o.Alerts.report(ctx, o, late)
 	return err
 }

@@ -32,25 +32,31 @@ const canaryEventTimeout = time.Minute
 // separate items, and sends alerts only to the canary's queue. Serve returns no error for a canary,
 // because an error can raise an alarm.
 func (o *Observer) Serve(ctx context.Context, input json.RawMessage) (*installation.CanaryResponse, error) {
-	if d, installed := o.Jobs.(*installationJobs); installed {
-		var request installation.CanaryRequest
-		if json.Unmarshal(input, &request) == nil && request.Canary != nil {
-			response := &installation.CanaryResponse{Version: installation.CanaryVersion}
-			if err := o.checkCanary(ctx, d, request.Canary.Queue, response); err != nil {
-				response.Error = err.Error()
-			}
-			return response, nil
-		}
-		if e, err := events.DecodeOutbound(input); err == nil && canaryOf(e.Detail.About().Job) != "" {
-			o.onCanaryEvent(ctx, d, e.Detail)
-			return nil, nil //nolint:nilnil // an event has no response
-		}
+	d, installed := o.Jobs.(*installationJobs)
+	if !installed {
+		return nil, o.Handle(ctx, input)
 	}
-	return nil, o.Handle(ctx, input)
+	var request installation.CanaryRequest
+	if json.Unmarshal(input, &request) == nil && request.Canary != nil {
+		response := &installation.CanaryResponse{Version: installation.CanaryVersion}
+		if err := o.checkCanary(ctx, d, request.Canary.Queue, response); err != nil {
+			response.Error = err.Error()
+		}
+		return response, nil
+	}
+	return nil, o.handle(ctx, input, func(ctx context.Context, e events.Envelope) error {
+		if canaryOf(e.Detail.About().Job) != "" {
+			o.onCanaryEvent(ctx, d, e.Detail)
+			return nil
+		}
+		return o.handleEvent(ctx, e)
+	})
 }
 
 func canaryOf(lock string) string { return installation.CanaryOf(discovery.FunctionName(lock)) }
 
+// checkCanary makes a full check of the canary that owns the queue, and lists its jobs in the
+// response. A request without a queue only asks for the version.
 func (o *Observer) checkCanary(ctx context.Context, d *installationJobs, queue string, response *installation.CanaryResponse) error {
 	if queue == "" {
 		return nil
@@ -88,11 +94,15 @@ func canaryScope(id string) string { return installation.CanaryName(id, "observe
 func (o *Observer) forCanary(d *installationJobs, id, queue string) *Observer {
 	app := *d.app
 	app.Logger = slog.New(canaryLog{o.Logger.Handler()})
-	jobs := newInstallationJobs(&stackJobs{app: &app}, &app, d.items, canaryScope(id), d.continues)
+	jobs := newInstallationJobs(newStackJobs(&app, "", ""), &app, d.items, canaryScope(id), d.continues)
 	jobs.canary = id
 	c := o.Config
-	c.Jobs, c.Logger = jobs, app.Logger
-	c.Alerts = Messages{Store: alert.Store{Table: d.items, Scope: canaryScope(id)}, Publisher: canaryQueue{sqs.NewFromConfig(app.AWS), queue}}
+	c.Jobs = jobs
+	c.Logger = app.Logger
+	c.Alerts = Messages{
+		Store:     alert.Store{Table: d.items, Scope: canaryScope(id)},
+		Publisher: canaryQueue{client: sqs.NewFromConfig(app.AWS), url: queue},
+	}
 	return NewFromConfig(c)
 }
 
@@ -101,8 +111,8 @@ func (o *Observer) forCanary(d *installationJobs, id, queue string) *Observer {
 // deleted.
 func CanaryKeys(id string, locks []string) []string {
 	d := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id), true)
-	alerts := "ALERT#" + canaryScope(id)
-	keys := []string{d.key, d.positionKey, alerts, alerts + "#writer"}
+	alerts := alert.Store{Scope: canaryScope(id)}
+	keys := append([]string{d.key, d.positionKey}, alerts.Keys()...)
 	for _, lock := range locks {
 		keys = append(keys, "RUN#"+lock, d.invocationKey(catalog.FromTable(lock)))
 	}

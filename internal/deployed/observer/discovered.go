@@ -42,7 +42,11 @@ type installationJobs struct {
 }
 
 func newInstallationJobs(stack Jobs, app *wiring.App, items ownitems.Table, observer string, continues bool) *installationJobs {
-	return &installationJobs{stack: stack, app: app, items: items, key: "JOB#" + observer, positionKey: "ALERT#" + observer + "#discovery", continues: continues}
+	return &installationJobs{
+		stack: stack, app: app, items: items, continues: continues,
+		key:         "JOB#" + observer,
+		positionKey: "ALERT#" + observer + "#discovery",
+	}
 }
 
 // List implements [Jobs]. Only a full check discovers jobs.
@@ -55,10 +59,13 @@ func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing,
 		return l, errors.Join(stackErr, err)
 	}
 	found, findErr := d.continueDiscovery(ctx)
-	l.functions, l.missed, l.behind = found.Functions, found.Unread, found.Behind != ""
+	l.functions = found.Functions
+	l.missed = found.Unread
+	l.behind = found.Behind != ""
 	for _, j := range resolve(found.Functions) {
 		j = withAliasMove(j, stored[j.Spec.Name])
-		l.Jobs, l.schedules[j.Spec.Name] = append(l.Jobs, j), scheduleState{fires: !j.Disabled}
+		l.Jobs = append(l.Jobs, j)
+		l.schedules[j.Spec.Name] = scheduleState{fires: !j.Disabled}
 	}
 	if d.continues && err == nil {
 		var unread []catalog.Job
@@ -68,7 +75,7 @@ func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing,
 	return l, errors.Join(stackErr, findErr, err)
 }
 
-// resolve omits a job whose trigger may be among the unread schedules.
+// resolve returns the functions' jobs. It omits a job whose trigger may be among the unread schedules.
 func resolve(functions []*discovery.Function) (jobs []catalog.Job) {
 	for _, found := range discovery.Jobs(functions) {
 		if !found.Function.Partial || found.Trigger.ARN != "" {
@@ -79,9 +86,9 @@ func resolve(functions []*discovery.Function) (jobs []catalog.Job) {
 }
 
 // isLong reports whether the observer continues a discovered job.
-func isLong(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && j.Storable() }
+func isLong(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && !j.TooLarge }
 
-// Long implements [Jobs].
+// Long implements [Jobs]. It adds the stack's long jobs to the stored ones.
 func (d *installationJobs) Long(ctx context.Context) (map[string]catalog.Job, error) {
 	jobs, err := d.long.get(ctx, d.app.Logger, d.load)
 	listed, stackErr := d.stack.Long(ctx)
@@ -122,6 +129,7 @@ func (d *installationJobs) save(ctx context.Context, j catalog.Job) error {
 	return nil
 }
 
+// remove deletes a stored job, and first the record of its guard.
 func (d *installationJobs) remove(ctx context.Context, j catalog.Job) (err error) {
 	if j.MayIgnoreWrapper {
 		err = d.items.Clear(ctx, d.invocationKey(j))
@@ -141,12 +149,15 @@ func (d *installationJobs) update(ctx context.Context, stored map[string]catalog
 	var changed, removed []catalog.Job
 	unlisted := maps.Clone(stored)
 	for _, j := range l.Jobs {
-		before, was := stored[j.Spec.Name]
-		switch delete(unlisted, j.Spec.Name); {
-		case j.Origin != catalog.Installation:
+		delete(unlisted, j.Spec.Name)
+		if j.Origin != catalog.Installation {
+			continue
+		}
+		before, wasStored := stored[j.Spec.Name]
+		switch {
 		case isLong(j) && !reflect.DeepEqual(j.Stored(), before.Stored()):
 			changed = append(changed, j)
-		case !isLong(j) && was:
+		case !isLong(j) && wasStored:
 			removed = append(removed, before)
 		}
 	}
@@ -157,10 +168,12 @@ func (d *installationJobs) update(ctx context.Context, stored map[string]catalog
 			removed = append(removed, j)
 		}
 	}
-	return unread, errors.Join(d.change(ctx, changed, d.save), d.change(ctx, removed, d.remove))
+	saveErr := d.change(ctx, changed, d.save)
+	removeErr := d.change(ctx, removed, d.remove)
+	return unread, errors.Join(saveErr, removeErr)
 }
 
-// change saves or removes jobs.
+// change saves or removes jobs, and then clears the cache of long jobs.
 func (d *installationJobs) change(ctx context.Context, jobs []catalog.Job, write func(context.Context, catalog.Job) error) error {
 	if len(jobs) == 0 {
 		return nil
@@ -168,5 +181,6 @@ func (d *installationJobs) change(ctx context.Context, jobs []catalog.Job, write
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	defer d.long.Store(nil)
-	return errors.Join(writeEach(ctx, jobs, func(j catalog.Job) error { return write(ctx, j) })...)
+	errs := writeEach(ctx, jobs, func(j catalog.Job) error { return write(ctx, j) })
+	return errors.Join(errs...)
 }

@@ -55,7 +55,9 @@ func (l lastInvocation) usedTrial(j catalog.Job, lock control.State, tick time.T
 		return true
 	}
 	started := lock.Chain.Started // in the future during a wait
-	return !started.After(l.At) || started.After(time.Now())
+	samePeriod := !started.After(l.At)
+	waiting := started.After(time.Now())
+	return samePeriod || waiting
 }
 
 func (d *installationJobs) invocationKey(j catalog.Job) string {
@@ -75,7 +77,9 @@ func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
 	}
 	err := g.invoker.Invoke(ctx, g.job, tick)
 	if trial && (isRejected(err) || g.invoker.Denial(ctx, g.job) != "") {
-		return errors.Join(err, g.jobs.items.Clear(ctx, g.jobs.invocationKey(g.job))) // the function did not run
+		// The function did not run, so the period's one invocation is still available.
+		clearErr := g.jobs.items.Clear(ctx, g.jobs.invocationKey(g.job))
+		return errors.Join(err, clearErr)
 	}
 	return err
 }
@@ -86,7 +90,8 @@ func (g *guard) decide(ctx context.Context, tick events.Tick) (trial bool, _ err
 	key := g.jobs.invocationKey(g.job)
 	ended, _ := g.event.(events.RunEnded)
 	justRan := ended.Job == g.job.Spec.Name && ended.Began.After(g.job.Deployed)
-	if g.proven = justRan; !justRan {
+	g.proven = justRan
+	if !justRan {
 		last, err := ownitems.Get[lastInvocation](ctx, g.jobs.items, key)
 		if err != nil {
 			return false, err
@@ -95,22 +100,30 @@ func (g *guard) decide(ctx context.Context, tick events.Tick) (trial bool, _ err
 		if err != nil {
 			return false, err
 		}
-		j := g.job
-		switch noRecord := !last.At.IsZero() && !health.LastStart(lock).After(last.At); {
-		case noRecord && last.Unread && !health.Unproven(j, lock): // that invocation may have reached the new code
-			j = g.refreshed(ctx, last.At)
-		case noRecord, tick.Partitioned, isQualified(j): // otherwise stale settings cost only the tick's one invocation
-			j = g.refreshed(ctx, time.Now())
-		}
+		j := g.current(ctx, last, lock, tick)
 		g.proven = !health.Unproven(j, lock)
 		if !g.proven && last.usedTrial(j, lock, tick.Time) {
 			return false, nil
 		}
 	}
-	if err := g.jobs.items.Set(ctx, key, lastInvocation{tick.Time, time.Now(), justRan}); err != nil && !g.proven {
+	err := g.jobs.items.Set(ctx, key, lastInvocation{Tick: tick.Time, At: time.Now(), Unread: justRan})
+	if err != nil && !g.proven { // an unrecorded trial could be repeated
 		return false, err
 	}
 	return !g.proven, nil
+}
+
+// current returns the guarded job. It reads the function again, unless stale settings would cost only
+// the tick's one invocation.
+func (g *guard) current(ctx context.Context, last lastInvocation, lock control.State, tick events.Tick) catalog.Job {
+	leftNoRecord := !last.At.IsZero() && !health.LastStart(lock).After(last.At)
+	switch {
+	case leftNoRecord && last.Unread && !health.Unproven(g.job, lock): // that invocation may have reached the new code
+		return g.refreshed(ctx, last.At)
+	case leftNoRecord, tick.Partitioned, isQualified(g.job):
+		return g.refreshed(ctx, time.Now())
+	}
+	return g.job
 }
 
 // refreshed reads the function again, because it may have been deployed since the last discovery.
@@ -122,7 +135,9 @@ func (g *guard) refreshed(ctx context.Context, moved time.Time) catalog.Job {
 	j := g.job
 	modified, err := discovery.Modified(ctx, g.jobs.app.AWS, j.Function)
 	if err == nil && !modified.IsZero() && !modified.Equal(j.Modified) {
-		if j.Modified, j.Deployed = modified, modified; isQualified(j) && moved.After(modified) {
+		j.Modified = modified
+		j.Deployed = modified
+		if isQualified(j) && moved.After(modified) {
 			j.Deployed = moved.UTC()
 		}
 		err = g.jobs.change(ctx, []catalog.Job{j}, g.jobs.save) // so that the alert names the deployment
@@ -136,19 +151,22 @@ func (g *guard) refreshed(ctx context.Context, moved time.Time) catalog.Job {
 // isRejected reports whether Lambda has certainly not accepted an invocation.
 func isRejected(err error) bool {
 	api, responded := errors.AsType[smithy.APIError](err)
-	return errors.Is(err, errRejected) || (responded && api.ErrorFault() != smithy.FaultServer)
+	clientError := responded && api.ErrorFault() != smithy.FaultServer
+	return errors.Is(err, errRejected) || clientError
 }
 
+// isQualified reports whether the job's target is an alias or a version.
 func isQualified(j catalog.Job) bool { return strings.Contains(j.Function, ":") }
 
 // withAliasMove corrects the time of the last deployment of a job on an alias, given its stored
 // form. An alias can be moved to a version of any age, so a move counts as of its discovery.
 func withAliasMove(j, stored catalog.Job) catalog.Job {
-	switch {
-	case !j.MayIgnoreWrapper || !isQualified(j) || stored.Modified.IsZero():
-	case j.Modified.Equal(stored.Modified):
+	if !j.MayIgnoreWrapper || !isQualified(j) || stored.Modified.IsZero() {
+		return j
+	}
+	if j.Modified.Equal(stored.Modified) {
 		j.Deployed = stored.Deployed
-	default:
+	} else {
 		j.Deployed = time.Now().UTC().Truncate(time.Millisecond)
 	}
 	return j

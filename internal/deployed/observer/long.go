@@ -38,11 +38,11 @@ func reconciled(j catalog.Job) reconcile.Job {
 // reconciler returns a reconciler for one event, or for one check if the event is nil.
 func (o *Observer) reconciler(j catalog.Job, event events.Detail) *reconcile.Reconciler {
 	if d, discovered := o.Jobs.(*installationJobs); discovered && j.MayIgnoreWrapper {
-		return reconcile.New(o.Locks, &guard{jobs: d, invoker: o.Invoker, job: j, event: event, once: wait.NewOnce()}, o.Period)
+		guarded := &guard{jobs: d, invoker: o.Invoker, job: j, event: event, once: wait.NewOnce()}
+		return reconcile.New(o.Locks, guarded, o.Period)
 	}
-	return reconcile.New(o.Locks, reconcile.InvokerFunc(func(ctx context.Context, _ string, tick events.Tick) error {
-		return o.Invoker.Invoke(ctx, j, tick)
-	}), o.Period)
+	invoke := func(ctx context.Context, _ string, tick events.Tick) error { return o.Invoker.Invoke(ctx, j, tick) }
+	return reconcile.New(o.Locks, reconcile.InvokerFunc(invoke), o.Period)
 }
 
 // wake invokes a job again if the event shows that its unfinished tick can proceed. It also starts
@@ -54,7 +54,8 @@ func (o *Observer) wake(ctx context.Context, d events.Detail) error {
 	}
 	jobs, err := o.Jobs.Long(ctx)
 	j, found := jobs[d.About().Job]
-	if discovered, is := o.Jobs.(*installationJobs); is && !found && err == nil {
+	discovered, installed := o.Jobs.(*installationJobs)
+	if installed && !found && err == nil {
 		j, found, err = discovered.find(ctx, d)
 	}
 	var woken []catalog.Job
@@ -66,10 +67,12 @@ func (o *Observer) wake(ctx context.Context, d events.Detail) error {
 			woken = append(woken, downstream)
 		}
 	}
-	return errors.Join(append(wait.Each(woken, concurrentChecks, func(_ int, j catalog.Job) error {
-		_, err := o.split(ctx, j, blame(o.reconciler(j, d).OnEvent(ctx, reconciled(j), d))) // the next check alerts
-		return err
-	}), err)...)
+	errs := wait.Each(woken, concurrentChecks, func(_ int, j catalog.Job) error {
+		err := o.reconciler(j, d).OnEvent(ctx, reconciled(j), d)
+		_, shared := o.split(ctx, j, blame(err)) // the next check alerts about the job's own error
+		return shared
+	})
+	return errors.Join(append(errs, err)...)
 }
 
 // resume invokes a job again if a failed run or a lost event left its tick unfinished. It also starts
@@ -79,10 +82,12 @@ func (o *Observer) resume(ctx context.Context, c *check, p polledJob) error {
 		return nil
 	}
 	jobs, err := c.long()
-	if j, found := jobs[p.job.Spec.Name]; found {
-		return blame(o.reconciler(j, nil).Check(ctx, reconciled(j), p.Undelivered))
+	j, found := jobs[p.job.Spec.Name]
+	if !found {
+		return err
 	}
-	return err
+	err = o.reconciler(j, nil).Check(ctx, reconciled(j), p.Undelivered)
+	return blame(err)
 }
 
 // denial says why the observer cannot continue a job's unfinished tick, or returns "".
@@ -106,17 +111,25 @@ type lambdaInvoker struct {
 	logger *slog.Logger
 }
 
-// Invoke implements [Invoker].
-func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Tick) (err error) {
-	var payload []byte
+// payloadFor returns the event that gives a job a tick.
+func payloadFor(j catalog.Job, tick events.Tick) ([]byte, error) {
 	if j.Adopted() {
-		payload, err = trigger.Config{}.Payload(j.Trigger, tick)
-	} else if payload, err = events.Encode(tick, tick.Time); err == nil {
-		payload, err = j.Input(payload)
+		return trigger.Config{}.Payload(j.Trigger, tick)
 	}
-	if err == nil {
-		err = l.send(ctx, j, types.InvocationTypeEvent, payload)
+	encoded, err := events.Encode(tick, tick.Time)
+	if err != nil {
+		return nil, err
 	}
+	return j.Input(encoded)
+}
+
+// Invoke implements [Invoker]. It returns nil if it is not allowed to invoke an adopted function.
+func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Tick) error {
+	payload, err := payloadFor(j, tick)
+	if err != nil {
+		return err
+	}
+	err = l.send(ctx, j, types.InvocationTypeEvent, payload)
 	if j.Adopted() && awserr.HasCode(err, denied) {
 		// The job's own alert reports this. An error would raise the alarm of the whole installation.
 		l.logger.LogAttrs(ctx, slog.LevelWarn, "invocation denied", slog.String("job", j.Label), slog.String("error", err.Error()))
@@ -132,14 +145,18 @@ func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Ti
 // or settings, as for an inactive or deleted function.
 func isAboutFunction(err smithy.APIError) bool {
 	code := err.ErrorCode()
-	return slices.ContainsFunc([]string{"Resource", "Invalid", "KMS", "EC2", "EFS", "ENI", "Subnet", "SnapStart", "CodeArtifact", "NoPublishedVersion", "Recursive", "RequestTooLarge"}, func(prefix string) bool {
-		return strings.HasPrefix(code, prefix) && code != "InvalidSignatureException"
-	})
+	prefixes := []string{"Resource", "Invalid", "KMS", "EC2", "EFS", "ENI", "Subnet", "SnapStart", "CodeArtifact", "NoPublishedVersion", "Recursive", "RequestTooLarge"}
+	hasPrefix := slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(code, prefix) })
+	return hasPrefix && code != "InvalidSignatureException"
 }
 
 // Denial implements [Invoker].
 func (l lambdaInvoker) Denial(ctx context.Context, j catalog.Job) string {
-	if !j.Adopted() || !awserr.HasCode(l.send(ctx, j, types.InvocationTypeDryRun, nil), denied) {
+	if !j.Adopted() {
+		return ""
+	}
+	err := l.send(ctx, j, types.InvocationTypeDryRun, nil)
+	if !awserr.HasCode(err, denied) {
 		return ""
 	}
 	return deniedPrefix + fmt.Sprintf("%s to continue the tick: give the function the tag %s=%s", j.Function, installation.ContinueTag, installation.ContinueTagValue)

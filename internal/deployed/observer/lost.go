@@ -42,7 +42,8 @@ func (o *Observer) findLost(ctx context.Context, c *check) error {
 	var errs []error
 	c.lost = map[string]lostJob{}
 	functions := map[string]bool{}
-	for _, l := range wait.Each(c.withoutTrigger(), concurrentChecks, func(_ int, l lostJob) lostJob { return o.examine(ctx, c, l) }) {
+	examined := wait.Each(c.withoutTrigger(), concurrentChecks, func(_ int, l lostJob) lostJob { return o.examine(ctx, c, l) })
+	for _, l := range examined {
 		if l.lost {
 			c.lost[l.record.Job.Name] = l
 			functions[discovery.FunctionName(l.record.Name())] = true
@@ -70,15 +71,16 @@ func (c *check) withoutTrigger() (all []lostJob) {
 	for _, lock := range slices.Sorted(maps.Keys(c.known)) {
 		r := c.known[lock]
 		j, remains := listed[lock]
-		switch {
-		case r.Job.Label == "": // a job of a stack
-		case remains && (j.HasTrigger() || !r.HadTrigger()):
-		case !r.HadTrigger() && r.State != alert.Bypassed && functions[r.Name()]: // the function has got its first trigger
-		case remains && j.Problem != "" && r.LostAt == 0: // invalid settings can hide a trigger, and have their own alert
-		default:
-			since := time.UnixMilli(cmp.Or(r.LostAt, c.began.UnixMilli()))
-			all = append(all, lostJob{record: r, Loss: alert.Loss{Since: since, Remains: remains}})
+		inStack := r.Job.Label == ""
+		intact := remains && (j.HasTrigger() || !r.HadTrigger())
+		gotFirstTrigger := !r.HadTrigger() && r.State != alert.Bypassed && functions[r.Name()]
+		// Invalid settings can hide a trigger, and have their own alert.
+		mayHideTrigger := remains && j.Problem != "" && r.LostAt == 0
+		if inStack || intact || gotFirstTrigger || mayHideTrigger {
+			continue
 		}
+		since := time.UnixMilli(cmp.Or(r.LostAt, c.began.UnixMilli()))
+		all = append(all, lostJob{record: r, Loss: alert.Loss{Since: since, Remains: remains}})
 	}
 	return all
 }
@@ -90,7 +92,7 @@ func (o *Observer) examine(ctx context.Context, c *check, l lostJob) lostJob {
 		l.lost = r.LostAt != 0
 		return l
 	}
-	immediate := false
+	immediate := false // the loss needs no second check, and no replacement or pause excuses it
 	if t, found := discovery.Bypassing(c.functions, r.Name(), r.Job.Name); found {
 		l.Reason = t.Name() + " still invokes the function, but now bypasses the lock, so runs can overlap and ignore a pause"
 		l.Bypassed = true
@@ -104,11 +106,13 @@ func (o *Observer) examine(ctx context.Context, c *check, l lostJob) lostJob {
 	var err error
 	l.Lock, err = o.controls.Look(ctx, r.Job.Name)
 	if err != nil && isOutage(err) {
-		l.lost, l.err = true, err
+		l.lost = true
+		l.err = err
 		return l
 	}
 	l.lost = immediate || !l.intended()
-	if l.lost && (immediate || c.began.Sub(l.Since) >= alert.NextCheck) {
+	secondCheck := c.began.Sub(l.Since) >= alert.NextCheck
+	if l.lost && (immediate || secondCheck) {
 		return o.confirm(ctx, l)
 	}
 	return l
@@ -133,7 +137,8 @@ func (o *Observer) confirm(ctx context.Context, l lostJob) lostJob {
 			return w
 		})
 	}
-	l.Confirmed, l.err = err == nil, err
+	l.Confirmed = err == nil
+	l.err = err
 	return l
 }
 
@@ -144,7 +149,8 @@ func (c *check) replaced(l lostJob) bool {
 		sameFunction := discovery.FunctionName(j.Name()) == discovery.FunctionName(old.Name())
 		sameTrigger := old.Trigger != "" && j.Trigger.Name() == old.Trigger
 		enabled := j.HasTrigger() && (!j.Disabled || j.OutsideDates)
-		if j.Label == "" || !enabled || (!sameFunction && !sameTrigger) {
+		unrelated := !sameFunction && !sameTrigger
+		if j.Label == "" || !enabled || unrelated {
 			return false
 		}
 		r := c.known[j.Spec.Name]
@@ -162,7 +168,8 @@ func (l lostJob) intended() bool {
 	}
 	p := l.Lock.Paused
 	pausedForGood := p != nil && p.Until.IsZero() && p.At.Before(l.Since)
-	return pausedForGood || l.pastLastTick() || (r.Job.Disabled && !reported)
+	disabledWithoutAlert := r.Job.Disabled && !reported
+	return pausedForGood || l.pastLastTick() || disabledWithoutAlert
 }
 
 // pastLastTick reports whether no tick was left before the schedule's end date. Scheduler can then
@@ -173,7 +180,8 @@ func (l lostJob) pastLastTick() bool {
 	if err != nil || l.record.Ends == 0 {
 		return false
 	}
-	next := times.From(l.Lock.Tick).Next(cmp.Or(l.Lock.Tick, l.Since))
+	after := cmp.Or(l.Lock.Tick, l.Since)
+	next := times.From(l.Lock.Tick).Next(after)
 	return next.IsZero() || next.UnixMilli() > l.record.Ends
 }
 

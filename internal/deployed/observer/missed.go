@@ -11,19 +11,20 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/records"
 )
 
 // recordEvidence updates a job's ledger with an event. A healthy tick costs one read of the monitoring
 // state, and no request for the lock.
-func (o *Observer) recordEvidence(ctx context.Context, d events.Detail) (err error) {
+func (o *Observer) recordEvidence(ctx context.Context, d events.Detail) error {
 	e, relevant := health.EvidenceOf(d)
 	if !relevant {
 		return nil
 	}
 	var w history.Watched
 	if _, stackOnly := o.Jobs.(*stackJobs); !stackOnly { // the jobs of a stack catch up
-		if w, err = o.History.Watched(ctx, e.Job); err != nil {
+		var err error
+		w, err = o.History.Watched(ctx, e.Job)
+		if err != nil {
 			return err
 		}
 	}
@@ -31,7 +32,8 @@ func (o *Observer) recordEvidence(ctx context.Context, d events.Detail) (err err
 	if !e.Matters(w, now) {
 		return nil
 	}
-	stored, err := o.Records.Ledger(ctx, e.Job, !w.Tracked.IsZero())
+	tracksMissed := !w.Tracked.IsZero()
+	stored, err := o.Records.Ledger(ctx, e.Job, tracksMissed)
 	if err != nil {
 		return err
 	}
@@ -69,23 +71,38 @@ func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w hi
 	if !c.full || p.err != nil {
 		return p
 	}
-	name := p.job.Spec.Name
-	var evidence records.Evidence
-	evidence, p.err = o.Records.ReadForCheck(ctx, name, p.Report)
-	p.Report, p.MissedUnread = evidence.AddTo(p.Report), p.err
-	_, alerts := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
-	switch queries := health.GapQueries(p.Lock, p.at); {
-	case p.err != nil:
+	evidence, err := o.Records.ReadForCheck(ctx, p.job.Spec.Name, p.Report)
+	p.Report = evidence.AddTo(p.Report)
+	p.MissedUnread = err
+	switch {
+	case err != nil:
+		p.err = err
 	case p.TracksMissed():
 		p.err = o.recordCheck(ctx, p, evidence.Ledger)
-	case alerts && !p.Paused && queries != nil && p.job.Spec.After == "" && c.known[name].AwaitsGap(p.Observation, p.at):
-		var entries []history.Entry
-		entries, p.err = o.readHistory(ctx, name, queries)
-		if n, found := health.GapNotice(p.Lock, w, entries); found && p.err == nil {
-			p.Gap = &n
-		}
+	default:
+		p.Gap, p.err = o.unreportedGap(ctx, c, p, w)
 	}
 	return p
+}
+
+// unreportedGap describes the gap that the job's next alert may report. It returns nil if there is
+// none, or if an operator caused it.
+func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w history.Watched) (gap *health.Notice, _ error) {
+	name := p.job.Spec.Name
+	_, sendsMessages := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
+	queries := health.GapQueries(p.Lock, p.at)
+	mayAlert := sendsMessages && !p.Paused
+	hasOwnGap := queries != nil && p.job.Spec.After == ""
+	if mayAlert && hasOwnGap && c.known[name].AwaitsGap(p.Observation, p.at) {
+		entries, err := o.readHistory(ctx, name, queries)
+		if err != nil {
+			return nil, err
+		}
+		if n, found := health.GapNotice(p.Lock, w, entries); found {
+			gap = &n
+		}
+	}
+	return gap, nil
 }
 
 // recordCheck adds the ticks that have used up their time to the job's ledger.
@@ -105,7 +122,8 @@ func (o *Observer) logGap(ctx context.Context, d events.Detail) {
 	if !is || !gap.To.Before(gap.Tick) {
 		return
 	}
-	if long, _ := o.Jobs.Long(ctx); long[gap.Job].Spec.After != "" { // see [alert.Observation.RecentNotices]
+	long, _ := o.Jobs.Long(ctx)
+	if long[gap.Job].Spec.After != "" { // see [alert.Observation.RecentNotices]
 		return
 	}
 	lock, _ := o.controls.Look(ctx, gap.Job)

@@ -72,35 +72,40 @@ type Observer struct {
 
 // NewFromConfig builds an observer from its parts.
 func NewFromConfig(c Config) *Observer {
-	return &Observer{c, control.New(c.Locks), c.History.Put}
+	return &Observer{Config: c, controls: control.New(c.Locks), put: c.History.Put}
 }
 
 // New builds the observer of a stack or of the installation. It reads the variables in package
 // installation, which enable discovery and alerts. It makes no AWS requests.
 func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (*Observer, error) {
-	table, name := app.Locks.Table(), getenv("AWS_LAMBDA_FUNCTION_NAME")
+	table := app.Locks.Table()
+	name := getenv("AWS_LAMBDA_FUNCTION_NAME")
 	config := history.Config{Table: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey, TTLAttribute: app.Locks.TTLAttribute()}
 	store, err := history.New(client, config)
 	evidence, _ := records.New(client, config) // it has the same error
 	items := ownitems.Table{Client: client, Name: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey}
 	o := NewFromConfig(Config{
 		Locks: app.Locks, History: store, Records: evidence,
-		Jobs:    &stackJobs{app: app, path: getenv(describe.Manifest), observer: name},
-		Invoker: lambdaInvoker{lambda.NewFromConfig(app.AWS), app.Logger},
+		Jobs:    newStackJobs(app, getenv(describe.Manifest), name),
+		Invoker: lambdaInvoker{client: lambda.NewFromConfig(app.AWS), logger: app.Logger},
 		Alerts:  alarms{},
 		Period:  overdue.WorkEvery,
 		Logger:  app.Logger,
 	})
 	if getenv(installation.LayerVariable) != "" {
-		o.Jobs = newInstallationJobs(o.Jobs, app, items, name, getenv(installation.TagVariable) != "")
+		continues := getenv(installation.TagVariable) != ""
+		o.Jobs = newInstallationJobs(o.Jobs, app, items, name, continues)
 	}
 	if topic := getenv(installation.TopicVariable); topic != "" && err == nil {
 		states := alert.Store{Table: items, Scope: name}
-		publisher := alert.Topic{Client: sns.NewFromConfig(app.AWS), ARN: topic, Table: table, Command: cmp.Or(getenv(installation.CommandVariable), "solotick")}
-		o.Alerts = Messages{states, publisher, newRouter(getenv, app, states, publisher)}
+		command := cmp.Or(getenv(installation.CommandVariable), "solotick")
+		publisher := alert.Topic{Client: sns.NewFromConfig(app.AWS), ARN: topic, Table: table, Command: command}
+		o.Alerts = Messages{Store: states, Publisher: publisher, events: newRouter(getenv, app, states, publisher)}
+
+		config.Retention = history.FrequentRetention
 		frequent := &frequentJobs{others: store}
-		config.Retention, o.put = history.FrequentRetention, frequent.Put
 		frequent.history, err = history.New(client, config)
+		o.put = frequent.Put
 	}
 	return o, err
 }
@@ -110,11 +115,17 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 // unknown event types from newer producers. It returns all other errors, so that Lambda
 // retries the event or sends it to the dead-letter queue.
 func (o *Observer) Handle(ctx context.Context, input json.RawMessage) error {
+	return o.handle(ctx, input, o.handleEvent)
+}
+
+// handle is like [Observer.Handle], but passes an event from the bus to onEvent.
+func (o *Observer) handle(ctx context.Context, input json.RawMessage, onEvent func(context.Context, events.Envelope) error) error {
 	var request struct {
 		Overdue json.RawMessage
 		installation.TestAlert
 	}
-	switch valid := json.Unmarshal(input, &request) == nil; {
+	valid := json.Unmarshal(input, &request) == nil
+	switch {
 	case valid && request.Overdue != nil:
 		return o.checkJobs(ctx, input, request.Overdue)
 	case valid && request.Test != nil:
@@ -128,7 +139,13 @@ func (o *Observer) Handle(ctx context.Context, input json.RawMessage) error {
 	if err != nil {
 		return fmt.Errorf("observer: %w", err)
 	}
-	if err = o.OnEvent(ctx, e); err != nil {
+	return onEvent(ctx, e)
+}
+
+// handleEvent is like [Observer.OnEvent], but also probes the table after an error.
+func (o *Observer) handleEvent(ctx context.Context, e events.Envelope) error {
+	err := o.OnEvent(ctx, e)
+	if err != nil {
 		o.probeTable(ctx)
 	}
 	return err
@@ -138,7 +155,12 @@ func (o *Observer) Handle(ctx context.Context, input json.RawMessage) error {
 // runs even if the other fails.
 func (o *Observer) OnEvent(ctx context.Context, e events.Envelope) error {
 	o.Alerts.onEvent(ctx, o, e.Detail)
-	return errors.Join(o.wake(ctx, e.Detail), o.record(ctx, e), o.recordControl(ctx, e.Detail), o.recordEvidence(ctx, e.Detail))
+	return errors.Join(
+		o.wake(ctx, e.Detail),
+		o.record(ctx, e),
+		o.recordControl(ctx, e.Detail),
+		o.recordEvidence(ctx, e.Detail),
+	)
 }
 
 // record stores an event from the bus.
@@ -157,14 +179,17 @@ func (o *Observer) record(ctx context.Context, e events.Envelope) error {
 // action gets a new alert.
 func (o *Observer) recordControl(ctx context.Context, detail events.Detail) error {
 	d, ok := detail.(events.ControlChanged)
-	if !ok || !slices.Contains([]events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}, d.Control) {
+	recorded := []events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}
+	if !ok || !slices.Contains(recorded, d.Control) {
 		return nil
 	}
+	resumed := d.Control == events.ControlResume
 	_, err := o.History.UpdateWatched(ctx, d.Job, func(w history.Watched) history.Watched {
-		switch resumed := d.Control == events.ControlResume; {
+		switch {
 		case w.Since.IsZero(): // the first poll sets it
 		case resumed && d.At.After(w.Since):
-			w.Since, w.Rests = d.At, false
+			w.Since = d.At
+			w.Rests = false
 		case !resumed && d.At.After(w.Edited):
 			w.Edited = d.At
 		}

@@ -67,7 +67,7 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	w := &world{T: t, client: client, locks: locks, env: map[string]string{}, cloud: accounttest.New(), schedule: accounttest.Object{}}
-	w.stack = &stackJobs{app: &wiring.App{AWS: w.cloud.Config(), Logger: slog.New(slog.NewTextHandler(&w.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}}
+	w.stack = newStackJobs(&wiring.App{AWS: w.cloud.Config(), Logger: slog.New(slog.NewTextHandler(&w.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}, "", "")
 	w.restart()
 	return w
 }

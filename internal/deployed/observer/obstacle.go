@@ -12,7 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// deniedPrefix starts the text of a denial, which each check tests again.
+// deniedPrefix starts the text of a denial, which each check tests again. Only this text identifies a
+// denial that an earlier release has stored, so it must not change.
 const deniedPrefix = "the observer is not allowed to invoke "
 
 // withFindings adds to a job's monitoring state when its alias was moved, and the reason that it
@@ -23,9 +24,11 @@ func withFindings(w history.Watched, j catalog.Job, lock control.State, reason s
 	}
 	switch {
 	case reason == "" && strings.HasPrefix(w.Obstacle, deniedPrefix):
-		w.Obstacle, w.ObstacleAt = "", time.Time{}
+		w.Obstacle = ""
+		w.ObstacleAt = time.Time{}
 	case reason != "" && reason != health.Obstacle(j, lock, w):
-		w.Obstacle, w.ObstacleAt = reason, time.Now().UTC().Truncate(time.Millisecond)
+		w.Obstacle = reason
+		w.ObstacleAt = time.Now().UTC().Truncate(time.Millisecond)
 	}
 	return w
 }

@@ -59,8 +59,10 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	var in overdue.Input
 	var names []string
 	err := json.Unmarshal(event, &in)
+	onlyNames := len(in.Jobs) > 0 && json.Unmarshal(list, &names) == nil
+	lacksSchedule := slices.ContainsFunc(in.Jobs, func(j overdue.Job) bool { return j.Schedule == "" })
 	switch {
-	case len(in.Jobs) > 0 && json.Unmarshal(list, &names) == nil, slices.ContainsFunc(in.Jobs, func(j overdue.Job) bool { return j.Schedule == "" }):
+	case onlyNames, lacksSchedule:
 		// Older stacks list their jobs without schedules, so the observer cannot tell when a job is
 		// overdue.
 		o.Logger.LogAttrs(ctx, slog.LevelWarn, "jobs not monitored: deploy the stack again to pass their schedules", slog.String("jobs", string(list)))
@@ -77,7 +79,9 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 		_ = o.Alerts.router().flush(ctx) // flush logs its errors
 		return nil
 	}
-	if err := errors.Join(o.poll(ctx, in), o.Alerts.router().flush(ctx)); err != nil {
+	pollErr := o.poll(ctx, in)
+	flushErr := o.Alerts.router().flush(ctx)
+	if err := errors.Join(pollErr, flushErr); err != nil {
 		o.probeTable(ctx)
 		return fmt.Errorf("observer: %w", err)
 	}
@@ -90,7 +94,8 @@ func (o *Observer) Check(ctx context.Context, full bool) error {
 	if full {
 		return o.poll(ctx, overdue.Input{})
 	}
-	return o.pollUnfinished(ctx, overdue.Input{Time: time.Time{}.Add(overdue.WorkEvery).Format(time.RFC3339)}) // not [overdue.Input.Full]
+	betweenFullChecks := time.Time{}.Add(overdue.WorkEvery) // see [overdue.Input.Full]
+	return o.pollUnfinished(ctx, overdue.Input{Time: betweenFullChecks.Format(time.RFC3339)})
 }
 
 // polledJob is the result of checking a job. If err is set, the result is incomplete.
@@ -103,16 +108,18 @@ type polledJob struct {
 	err      error
 }
 
+// startCheck lists the jobs. The check is valid even after an error.
 func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, error) {
 	began := time.Now()
 	listing, err := o.Jobs.List(ctx, in)
 	var long map[string]catalog.Job
 	var longErr error
 	once := wait.NewOnce()
-	return &check{Listing: listing, began: began, long: func() (map[string]catalog.Job, error) {
+	readLong := func() (map[string]catalog.Job, error) {
 		once.Do(func() { long, longErr = o.Jobs.Long(ctx) })
 		return long, longErr
-	}}, err
+	}
+	return &check{Listing: listing, began: began, long: readLong}, err
 }
 
 // poll checks all jobs, and then resumes unfinished ticks and sends alerts. Each part runs even
@@ -120,7 +127,8 @@ func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, er
 func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 	c, listErr := o.startCheck(ctx, in)
 	known, loadErr := o.Alerts.Load(ctx)
-	c.full, c.known = true, known
+	c.full = true
+	c.known = known
 	lostErr := o.findLost(ctx, c)
 	c.addMissing()
 	c.polled = wait.Each(c.Jobs, concurrentChecks, func(_ int, j catalog.Job) polledJob { return o.checkJob(ctx, c, j) })
@@ -130,10 +138,12 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 			o.logJob(ctx, p)
 		}
 	}
-	counts, err := o.act(ctx, c)
-	err = errors.Join(err, listErr, loadErr, lostErr, o.shareLost(ctx, c))
+	counts, actErr := o.act(ctx, c)
+	shareErr := o.shareLost(ctx, c)
+	err := errors.Join(actErr, listErr, loadErr, lostErr, shareErr)
 	if err == nil && !c.behind {
-		o.Logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", append([]slog.Attr{slog.Int("jobs", len(c.polled))}, counts...)...)
+		summary := append([]slog.Attr{slog.Int("jobs", len(c.polled))}, counts...)
+		o.Logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", summary...)
 	}
 	return err
 }
@@ -147,8 +157,10 @@ func (c *check) addMissing() {
 	for lock := range c.lost {
 		delete(missing, lock)
 	}
-	for _, r := range slices.SortedFunc(maps.Values(missing), func(a, b alert.Record) int { return cmp.Compare(a.Name(), b.Name()) }) {
-		if j, _ := catalog.FromEntry(r.Job); c.unread(r.Name()) {
+	byName := func(a, b alert.Record) int { return cmp.Compare(a.Name(), b.Name()) }
+	for _, r := range slices.SortedFunc(maps.Values(missing), byName) {
+		if c.unread(r.Name()) {
+			j, _ := catalog.FromEntry(r.Job) // a job with an invalid schedule is checked without one
 			c.Jobs = append(c.Jobs, r.WithDates(j))
 		} else {
 			c.gone = append(c.gone, r)
@@ -164,10 +176,11 @@ func addUpstream(polled []polledJob) {
 		p.Unread = p.err
 		alone[p.job.Spec.Name] = p.Report
 	}
-	pipeline := health.Pipeline{Now: time.Now(), Lookup: func(name string) (health.Report, bool) {
+	lookup := func(name string) (health.Report, bool) {
 		up, found := alone[name]
 		return up, found
-	}}
+	}
+	pipeline := health.Pipeline{Now: time.Now(), Lookup: lookup}
 	for i, p := range polled {
 		polled[i].Report = pipeline.Complete(p.Report)
 		polled[i].err = cmp.Or(p.err, polled[i].Unread)
@@ -183,12 +196,15 @@ func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
 	errs := make([]error, len(jobs))
 	polled := wait.Each(jobs, concurrentChecks, func(i int, j catalog.Job) polledJob {
 		p := o.checkJob(ctx, c, j)
-		if p.err == nil && !p.assessed && j.Spec.After != "" {
-			_, errs[i] = o.split(ctx, j, o.resume(ctx, c, p)) // the full check alerts
+		idle := p.err == nil && !p.assessed
+		if idle && j.Spec.After != "" {
+			err := o.resume(ctx, c, p)
+			_, errs[i] = o.split(ctx, j, err) // the full check alerts about the job's own error
 		}
 		return p
 	})
-	if c.polled = slices.DeleteFunc(polled, func(p polledJob) bool { return p.Lock.Chain == nil && p.err == nil }); len(c.polled) > 0 {
+	c.polled = slices.DeleteFunc(polled, func(p polledJob) bool { return p.Lock.Chain == nil && p.err == nil })
+	if len(c.polled) > 0 {
 		var loadErr error
 		c.known, loadErr = o.Alerts.Load(ctx)
 		_, err := o.act(ctx, c)
@@ -206,12 +222,16 @@ func (o *Observer) act(ctx context.Context, c *check) (counts []slog.Attr, alert
 		alerting.Go(func() { counts, alertErr = o.Alerts.report(ctx, o, c) })
 	}
 	failures := make([]string, len(c.polled))
-	errs := wait.Each(c.polled, concurrentChecks, func(i int, p polledJob) (err error) {
-		failures[i], err = o.split(ctx, p.job, o.resume(ctx, c, p))
-		return errors.Join(p.err, err)
+	errs := wait.Each(c.polled, concurrentChecks, func(i int, p polledJob) error {
+		err := o.resume(ctx, c, p)
+		own, shared := o.split(ctx, p.job, err)
+		failures[i] = own
+		return errors.Join(p.err, shared)
 	})
 	alerting.Wait()
-	return counts, errors.Join(append(errs, alertErr, o.reportFailures(ctx, c, failures))...)
+	lateErr := o.reportFailures(ctx, c, failures)
+	errs = append(errs, alertErr, lateErr)
+	return counts, errors.Join(errs...)
 }
 
 // checkJob reads a job's state. Unless the check is full, it stores nothing and skips a job without
@@ -228,14 +248,16 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	if !c.full && lock.Chain == nil {
 		return p
 	}
-	p.Lock, j = lock, j.WithLockError(err)
+	p.Lock = lock
+	j = j.WithLockError(err) // any remaining error is about this job's item
 	var watched history.Watched
 	if j.Spec.Schedule != "" || j.Spec.After != "" { // a discovered function may have no known trigger
 		watched, p.err = o.watch(ctx, c, &p)
 	}
 	j.Disabled = j.Disabled || p.err != nil // without the monitoring state, no tick counts as missed
 	var delivered time.Time
-	if c.full && !j.Disabled && !lock.Rests && watched.Trigger == "" && j.NeedsDelivered() {
+	expectsTicks := !j.Disabled && !lock.Rests && watched.Trigger == ""
+	if c.full && expectsTicks && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
 	p.Report = health.Assess(j, lock, watched, delivered, p.at)
@@ -244,9 +266,10 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		p.Trigger = watched.Trigger
 	}
 	denial := o.denial(ctx, c, p)
-	if found := withFindings(watched, j, lock, denial); p.err == nil && found != watched {
+	updated := withFindings(watched, j, lock, denial)
+	if p.err == nil && updated != watched {
 		o.share(ctx, j, lock, denial)
-		p.Report = health.Assess(j, lock, found, delivered, p.at)
+		p.Report = health.Assess(j, lock, updated, delivered, p.at)
 	}
 	if p.err != nil || !p.schedule.fires {
 		p.Undelivered = time.Time{}
@@ -258,8 +281,9 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 // the job's overdue alarm.
 func (o *Observer) logJob(ctx context.Context, p polledJob) {
 	name := slog.String("job", p.job.Spec.Name)
-	switch state, _ := p.Problem(true); {
-	case p.Paused && p.Disabled:
+	state, _ := p.Problem(true)
+	switch {
+	case p.Paused && p.Disabled: // no line
 	case p.Paused:
 		o.Logger.LogAttrs(ctx, slog.LevelInfo, "job paused", name, slog.String("by", p.Lock.Paused.By), slog.Time("paused_at", p.Lock.Paused.At))
 	case state == alert.Overdue:

@@ -18,7 +18,10 @@ type publishedMark struct {
 
 // set stores the mark. If the write fails, the next published event repeats it.
 func (m *publishedMark) set(ctx context.Context) {
-	if m.stored.CompareAndSwap(false, true) && m.items.Set(ctx, m.key, true) != nil {
+	if alreadyStored := m.stored.Swap(true); alreadyStored {
+		return
+	}
+	if err := m.items.Set(ctx, m.key, true); err != nil {
 		m.stored.Store(false)
 	}
 }

@@ -22,8 +22,11 @@ func (o *Observer) disappear(ctx context.Context, c *check, r alert.Record) (ale
 	lock, _ := o.controls.Look(ctx, r.Job.Name)
 	lock = health.Lock(old, lock, time.Now())
 	r.Reason += unfinishedTick(lock)
-	switch next, found := c.successor(r); {
-	case lock.Tick.IsZero():
+	if lock.Tick.IsZero() { // the job has no progress to keep
+		return r, lock
+	}
+	next, found := c.successor(r)
+	switch {
 	case found && next.job.CatchesUp():
 		r = r.WithMove(health.MoveProgress(next.job.Name(), next.Lock, lock, next.at))
 		o.noteReplaced(ctx, next.job.Spec.Name, r.Job.Name)
@@ -43,18 +46,18 @@ func unfinishedTick(lock control.State) string {
 
 // successor returns the only new job that has the function of a removed job, or else its schedule.
 func (c *check) successor(gone alert.Record) (polledJob, bool) {
-	for _, matches := range []func(j catalog.Job) bool{
-		func(j catalog.Job) bool {
-			return discovery.FunctionName(j.Name()) == discovery.FunctionName(gone.Name())
-		},
-		func(j catalog.Job) bool {
-			return j.Entry().Schedule == gone.Job.Schedule && j.Spec.After == gone.Job.After
-		},
-	} {
+	sameFunction := func(j catalog.Job) bool {
+		return discovery.FunctionName(j.Name()) == discovery.FunctionName(gone.Name())
+	}
+	sameSchedule := func(j catalog.Job) bool {
+		return j.Entry().Schedule == gone.Job.Schedule && j.Spec.After == gone.Job.After
+	}
+	for _, matches := range []func(catalog.Job) bool{sameFunction, sameSchedule} {
 		// A deployment can create the new job one check before it deletes the old one.
 		candidates := slices.DeleteFunc(slices.Clone(c.polled), func(p polledJob) bool {
 			_, known := c.known[p.job.Spec.Name]
-			return (known && !p.Lock.Tick.IsZero()) || !p.assessed || !matches(p.job)
+			established := known && !p.Lock.Tick.IsZero()
+			return established || !p.assessed || !matches(p.job)
 		})
 		if len(candidates) == 1 {
 			return candidates[0], true

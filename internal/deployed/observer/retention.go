@@ -38,14 +38,15 @@ func (f *frequentJobs) selects(ctx context.Context, d events.Detail) bool {
 	if d.DetailType() == events.TypeControlChanged || d.DetailType() == events.TypeGap {
 		return false
 	}
-	name, now := d.About().Job, time.Now().Round(0) // the monotonic clock may stop while Lambda freezes the process
+	name := d.About().Job
+	now := time.Now().Round(0) // the monotonic clock may stop while Lambda freezes the process
 	value, _ := f.cache.Load(name)
 	if cached, ok := value.(frequency); ok && now.Before(cached.expires) {
 		return cached.high
 	}
 	w, err := f.history.Watched(ctx, name)
 	high := err == nil && w.Frequent
-	f.cache.Store(name, frequency{high, now.Add(time.Hour)})
+	f.cache.Store(name, frequency{high: high, expires: now.Add(time.Hour)})
 	return high
 }
 
@@ -57,9 +58,11 @@ func isFrequent(spec job.Spec, now time.Time) bool {
 	if err != nil {
 		return false
 	}
+	const maxInfrequent = int(week / (10 * time.Minute)) // ticks in a week
 	tick := now
-	for range week/(10*time.Minute) + 1 {
-		if tick = s.Next(tick); tick.IsZero() || tick.Sub(now) > week {
+	for range maxInfrequent + 1 {
+		tick = s.Next(tick)
+		if tick.IsZero() || tick.Sub(now) > week {
 			return false
 		}
 	}

@@ -62,8 +62,14 @@ func newRouter(getenv func(string) string, app *wiring.App, states alert.Store, 
 		return nil
 	}
 	return &router{
-		incidents: states.Incidents(), topic: topic, scope: states.Scope, client: eventbridge.NewFromConfig(app.AWS), bus: bus,
-		tagKey: cmp.Or(getenv(installation.AlertTagVariable), installation.DefaultAlertTag), tags: discovery.TagReader(app.AWS), logger: app.Logger,
+		incidents: states.Incidents(),
+		topic:     topic,
+		scope:     states.Scope,
+		client:    eventbridge.NewFromConfig(app.AWS),
+		bus:       bus,
+		tagKey:    cmp.Or(getenv(installation.AlertTagVariable), installation.DefaultAlertTag),
+		tags:      discovery.TagReader(app.AWS),
+		logger:    app.Logger,
 		published: publishedMark{items: states.Table, key: "ALERT#" + states.Scope + "#published"},
 	}
 }
@@ -84,16 +90,19 @@ func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (r
 	incidents, loadErr := r.incidents.Load(ctx) // without them, each write needs a second attempt
 	origin := r.origin(ctx)
 	resolved, reopened := c.abandoned(incidents)
-	updates = slices.DeleteFunc(append(updates, resolved...), func(u alert.Update) bool {
+	updates = append(updates, resolved...)
+	updates = slices.DeleteFunc(updates, func(u alert.Update) bool {
 		_, changed := origin.Apply(incidents[u.After.Job.Name], u)
 		return !changed
 	})
-	saved := writeEach(ctx, updates, func(u alert.Update) error {
+	errs := writeEach(ctx, updates, func(u alert.Update) error {
 		lock := u.After.Job.Name
 		u.Function = c.function(u.After)
-		return r.incidents.Change(ctx, lock, incidents[lock], func(in alert.Incident) (alert.Incident, bool) { return origin.Apply(in, u) })
+		apply := func(in alert.Incident) (alert.Incident, bool) { return origin.Apply(in, u) }
+		return r.incidents.Change(ctx, lock, incidents[lock], apply)
 	})
-	if err := cmp.Or(append(saved, loadErr)...); err != nil {
+	errs = append(errs, loadErr)
+	if err := cmp.Or(errs...); err != nil {
 		r.logger.LogAttrs(ctx, slog.LevelWarn, "alert events not queued", slog.String("error", err.Error()))
 	}
 	return reopened
@@ -110,7 +119,8 @@ func (c *check) abandoned(incidents map[string]alert.Incident) (resolved []alert
 		delete(unlisted, j.Spec.Name)
 	}
 	for lock, in := range unlisted {
-		if _, known := c.known[lock]; known || !in.Open || c.unread(in.Record.Name()) {
+		_, known := c.known[lock]
+		if known || !in.Open || c.unread(in.Record.Name()) {
 			continue
 		}
 		if _, bypassed := discovery.Bypassing(c.functions, in.Record.Name(), lock); bypassed {
@@ -137,7 +147,7 @@ func (c *check) function(r alert.Record) string {
 
 // flush publishes the queued events, oldest first, and deletes idle incidents. It logs any error, but
 // returns only the error of an event that has waited for [stuckAfter], on a route that has worked before.
-func (r *router) flush(ctx context.Context) (stuck error) {
+func (r *router) flush(ctx context.Context) error {
 	if r == nil {
 		return nil
 	}
@@ -147,24 +157,15 @@ func (r *router) flush(ctx context.Context) (stuck error) {
 	}
 	pending, err := r.pending(ctx)
 	if len(pending) > 0 {
-		err = r.incidents.Exclusively(ctx, func(ctx context.Context) error {
-			pending, err := r.pending(ctx) // another check may have published some since
-			errs := wait.Each(pending, concurrentChecks, func(i int, in alert.Incident) error { return f.handle(ctx, i, in) })
-			for i, in := range pending {
-				if len(in.Unsent) > 0 && time.Since(in.Unsent[0].At) > stuckAfter {
-					stuck = cmp.Or(stuck, errs[i])
-				}
-			}
-			return cmp.Or(append(errs, err)...)
-		})
+		err = r.incidents.Exclusively(ctx, f.handleAll)
 	}
 	if err != nil {
 		r.logger.LogAttrs(ctx, slog.LevelWarn, "alert events not published", slog.String("error", err.Error()))
 	}
-	if stuck != nil && r.published.absent(ctx) {
+	if f.stuck != nil && r.published.absent(ctx) {
 		return nil
 	}
-	return stuck
+	return f.stuck
 }
 
 // pending returns the incidents that have due events, oldest first, and then the idle incidents.
@@ -172,7 +173,8 @@ func (r *router) pending(ctx context.Context) ([]alert.Incident, error) {
 	incidents, err := r.incidents.Load(ctx)
 	var due, idle []alert.Incident
 	for _, in := range incidents {
-		if now := time.Now(); len(in.Due(now)) > 0 {
+		now := time.Now()
+		if len(in.Due(now)) > 0 {
 			due = append(due, in)
 		} else if in.Idle(now) {
 			idle = append(idle, in)
@@ -188,40 +190,72 @@ type flush struct {
 	began                    time.Time
 	limit                    time.Duration
 	tagFailures, busFailures atomic.Int32 // consecutive
+	stuck                    error        // the first error of an incident whose oldest event has waited for [stuckAfter]
+}
+
+// handleAll handles the pending incidents, and returns the first error. It reads them again, because
+// another check may have published some before this check got its turn.
+func (f *flush) handleAll(ctx context.Context) error {
+	pending, loadErr := f.pending(ctx)
+	errs := wait.Each(pending, concurrentChecks, func(i int, in alert.Incident) error { return f.handle(ctx, i, in) })
+	for i, in := range pending {
+		if len(in.Unsent) > 0 && time.Since(in.Unsent[0].At) > stuckAfter {
+			f.stuck = cmp.Or(f.stuck, errs[i])
+		}
+	}
+	errs = append(errs, loadErr)
+	return cmp.Or(errs...)
 }
 
 // handle publishes the due events of the incident with index i, or deletes the incident if it is idle.
+// If the flush is out of time or the bus keeps failing, it leaves the incident to the next check.
 func (f *flush) handle(ctx context.Context, i int, in alert.Incident) error {
 	start := max(time.Duration(i)*publishInterval, time.Since(f.began))
 	if start > f.limit || f.busFailures.Load() >= maxRouteFailures {
 		return nil
 	}
 	wait.For(ctx, start-time.Since(f.began)) // the next request reports a cancellation
-	due, lock := in.Due(time.Now()), in.Record.Job.Name
+	due := in.Due(time.Now())
 	if len(due) == 0 {
 		return f.incidents.Delete(ctx, in)
 	}
 	tag, err := f.tagOf(ctx, in)
-	if err != nil && !awserr.HasCode(err, denied) && (in.TagFailed == 0 || time.Since(time.UnixMilli(in.TagFailed)) < tagPatience) {
-		return errors.Join(err, f.incidents.Change(ctx, lock, in, func(in alert.Incident) (alert.Incident, bool) {
-			first := in.TagFailed == 0
-			in.TagFailed = cmp.Or(in.TagFailed, time.Now().UnixMilli())
-			return in, first
-		}))
-	}
 	if err != nil {
+		mayWait := in.TagFailed == 0 || time.Since(time.UnixMilli(in.TagFailed)) < tagPatience
+		if !awserr.HasCode(err, denied) && mayWait {
+			saveErr := f.incidents.Change(ctx, in.Record.Job.Name, in, withTagFailure)
+			return errors.Join(err, saveErr)
+		}
 		f.logger.LogAttrs(ctx, slog.LevelWarn, "alert event has no tag", slog.String("job", in.Record.Name()), slog.String("error", err.Error()))
 	}
-	failures := f.put(ctx, due, tag)
-	err = countFailure(&f.busFailures, cmp.Or(failures...))
-	return errors.Join(err, f.incidents.Change(ctx, lock, in, func(in alert.Incident) (alert.Incident, bool) {
-		for i, e := range due {
-			in = in.Attempted(e, tag, failures[i] == nil, time.Now())
-		}
-		return in, true
-	}))
+	return f.publish(ctx, in, due, tag)
 }
 
+// withTagFailure stores the time of an incident's first failure to read its tag.
+func withTagFailure(in alert.Incident) (_ alert.Incident, changed bool) {
+	if in.TagFailed != 0 {
+		return in, false
+	}
+	in.TagFailed = time.Now().UnixMilli()
+	return in, true
+}
+
+// publish sends an incident's due events, and stores the result of each.
+func (f *flush) publish(ctx context.Context, in alert.Incident, due []alert.Event, tag string) error {
+	failures := f.put(ctx, due, tag)
+	putErr := cmp.Or(failures...)
+	countFailure(&f.busFailures, putErr)
+	saveErr := f.incidents.Change(ctx, in.Record.Job.Name, in, func(in alert.Incident) (alert.Incident, bool) {
+		for i, e := range due {
+			accepted := failures[i] == nil
+			in = in.Attempted(e, tag, accepted, time.Now())
+		}
+		return in, true
+	})
+	return errors.Join(putErr, saveErr)
+}
+
+// tagOf returns the tag of an incident's first trigger, or else reads the tag of its function.
 func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 	switch {
 	case in.Tag != nil:
@@ -235,17 +269,17 @@ func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 	if awserr.HasCode(err, denied) { // waiting would not help, and another function may be readable
 		return "", err
 	}
-	return tag, countFailure(&f.tagFailures, err)
+	countFailure(&f.tagFailures, err)
+	return tag, err
 }
 
-// countFailure updates a count of consecutive failures, and returns err.
-func countFailure(failures *atomic.Int32, err error) error {
+// countFailure updates a count of consecutive failures with the result of a request.
+func countFailure(failures *atomic.Int32, err error) {
 	if err == nil {
 		failures.Store(0)
 	} else {
 		failures.Add(1)
 	}
-	return err
 }
 
 // readTag returns "" if the function has no such tag or no longer exists. It prefers the exact key,
@@ -254,11 +288,13 @@ func (r *router) readTag(ctx context.Context, function string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
 	defer cancel()
 	home := r.topic.Home(ctx)
-	tags, err := r.tags(ctx, arn.ARN{Partition: home.Partition, Service: "lambda", Region: home.Region, AccountID: home.AccountID, Resource: "function:" + function}.String())
+	target := arn.ARN{Partition: home.Partition, Service: "lambda", Region: home.Region, AccountID: home.AccountID, Resource: "function:" + function}
+	tags, err := r.tags(ctx, target.String())
 	if err != nil && !awserr.HasCode(err, "ResourceNotFoundException") {
 		return "", fmt.Errorf("read the tags of function %s: %w", function, err)
 	}
-	for _, key := range append([]string{r.tagKey}, slices.Sorted(maps.Keys(tags))...) {
+	exactKeyFirst := append([]string{r.tagKey}, slices.Sorted(maps.Keys(tags))...)
+	for _, key := range exactKeyFirst {
 		if tags[key] != "" && strings.EqualFold(key, r.tagKey) {
 			return tags[key], nil
 		}
@@ -284,9 +320,10 @@ func (r *router) put(ctx context.Context, all []alert.Event, tag string) []error
 	out, err := r.client.PutEvents(ctx, &in)
 	failures := make([]error, len(all))
 	for i, e := range all {
-		cause := err
+		var cause error
 		switch { // a request can succeed although entries have failed
 		case err != nil:
+			cause = err
 		case i >= len(out.Entries):
 			cause = errors.New("the response has no result for the event")
 		case out.Entries[i].EventId == nil:
@@ -296,7 +333,7 @@ func (r *router) put(ctx context.Context, all []alert.Event, tag string) []error
 			failures[i] = fmt.Errorf("publish the alert of %s to event bus %s: %w", e.Job, r.bus, cause)
 		}
 	}
-	if slices.Contains(failures, nil) {
+	if anyAccepted := slices.Contains(failures, nil); anyAccepted {
 		r.published.set(ctx)
 	}
 	return failures
@@ -304,19 +341,25 @@ func (r *router) put(ctx context.Context, all []alert.Event, tag string) []error
 
 // test sends a test alert as an event and as an SNS message. Unlike a real alert, it is not retried,
 // and fails if the tag cannot be read. A later check resolves its incident.
-func (r *router) test(ctx context.Context, job installation.TestedJob) (err error) {
+func (r *router) test(ctx context.Context, job installation.TestedJob) error {
 	if r == nil {
 		return errors.New("this observer does not publish alert events: run `solotick install`, or deploy the stack with the current constructs and MonitoringProps.Shared")
 	}
+	function := discovery.FunctionName(job.Function)
 	var tag string
 	if job.Function != "" {
-		if tag, err = r.readTag(ctx, discovery.FunctionName(job.Function)); err != nil {
+		var err error
+		tag, err = r.readTag(ctx, function)
+		if err != nil {
 			return err
 		}
 	}
-	record, trigger, incident := r.origin(ctx).Test(job.Job, discovery.FunctionName(job.Function), tag, time.Now())
-	if err := r.incidents.Change(ctx, record.Job.Name, alert.Incident{}, func(alert.Incident) (alert.Incident, bool) { return incident, true }); err != nil {
+	record, trigger, incident := r.origin(ctx).Test(job.Job, function, tag, time.Now())
+	create := func(alert.Incident) (alert.Incident, bool) { return incident, true }
+	if err := r.incidents.Change(ctx, record.Job.Name, alert.Incident{}, create); err != nil {
 		return err
 	}
-	return errors.Join(r.put(ctx, []alert.Event{trigger}, tag)[0], r.topic.Publish(ctx, []alert.Record{record}))
+	failures := r.put(ctx, []alert.Event{trigger}, tag)
+	messageErr := r.topic.Publish(ctx, []alert.Record{record})
+	return errors.Join(failures[0], messageErr)
 }

@@ -47,14 +47,15 @@ type scheduleState struct {
 func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[string]scheduleState {
 	ctx, cancel := context.WithTimeout(ctx, schedulesTimeout)
 	defer cancel()
-	client, failures := scheduler.NewFromConfig(s.app.AWS), make([]error, len(in.Jobs))
-	states := map[string]scheduleState{}
-	for i, state := range wait.Each(in.Jobs, concurrentChecks, func(i int, j overdue.Job) (state scheduleState) {
+	failures := make([]error, len(in.Jobs))
+	read := wait.Each(in.Jobs, concurrentChecks, func(i int, j overdue.Job) (state scheduleState) {
 		if name := in.Schedules[j.Name]; name != "" && !j.Disabled {
-			state, failures[i] = readSchedule(ctx, client, j, name)
+			state, failures[i] = readSchedule(ctx, s.schedules, j, name)
 		}
 		return state
-	}) {
+	})
+	states := map[string]scheduleState{}
+	for i, state := range read {
 		states[in.Jobs[i].Name] = state
 	}
 	if err := cmp.Or(failures...); err != nil {
@@ -63,6 +64,8 @@ func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[str
 	return states
 }
 
+// readSchedule returns the state of a job's schedule. The state is unknown if the schedule was
+// disabled within deploymentLag.
 func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, name string) (scheduleState, error) {
 	s, err := client.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &name})
 	if _, removed := errors.AsType[*types.ResourceNotFoundException](err); removed {
@@ -71,13 +74,15 @@ func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, 
 	if err != nil {
 		return scheduleState{}, err
 	}
-	now, function := time.Now(), aws.ToString(cmp.Or(s.Target, &types.Target{}).Arn)
+	now := time.Now()
+	function := aws.ToString(cmp.Or(s.Target, &types.Target{}).Arn)
 	if discovery.OutsideDates(s, now) {
 		return scheduleState{read: true, outsideDates: true, ends: aws.ToTime(s.EndDate), function: function}, nil
 	}
 	if s.State == types.ScheduleStateEnabled {
 		sameZone := cmp.Or(aws.ToString(s.ScheduleExpressionTimezone), "UTC") == cmp.Or(j.TimeZone, "UTC")
-		return scheduleState{read: true, fires: sameZone && aws.ToString(s.ScheduleExpression) == j.Schedule, function: function}, nil
+		sameExpression := aws.ToString(s.ScheduleExpression) == j.Schedule
+		return scheduleState{read: true, fires: sameZone && sameExpression, function: function}, nil
 	}
 	if now.Sub(aws.ToTime(s.LastModificationDate)) < deploymentLag {
 		return scheduleState{}, nil
@@ -105,6 +110,7 @@ func triggerOff(p polledJob, stored history.Watched) string {
 	return ""
 }
 
+// stackTriggerOff is [triggerOff] for a job of a stack.
 func stackTriggerOff(p polledJob, stored history.Watched) string {
 	staysClosed := p.schedule.off != "" && stored.Trigger == health.TriggerIdle
 	switch {
@@ -135,7 +141,8 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 	var closure *health.Closure
 	if p.job.Disabled || p.job.OutsideDates || p.schedule.off != "" {
 		var err error
-		if closure, err = o.triggerClosure(ctx, name); err != nil {
+		closure, err = o.triggerClosure(ctx, name)
+		if err != nil {
 			return history.Watched{}, err
 		}
 	}
@@ -145,7 +152,8 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 			offSince = stored.Changed
 		}
 		p.Closure = newClosure(closure, c.known[name], offSince)
-		j, off := p.job, triggerOff(*p, stored)
+		j := p.job
+		off := triggerOff(*p, stored)
 		j.Disabled = j.Disabled || off != ""
 		if p.Closure == nil && health.AwaitsLastTick(j, p.Lock, stored, p.at) {
 			j.Disabled = false
@@ -169,7 +177,12 @@ func (o *Observer) triggerClosure(ctx context.Context, lock string) (*health.Clo
 // newClosure returns nil if a closure was applied before, or belongs to an earlier time in which the
 // trigger was off. An operator can close the incident shortly before a check finds the trigger off.
 func newClosure(c *health.Closure, r alert.Record, offSince time.Time) *health.Closure {
-	if c == nil || c.At.UnixMilli() <= r.Closed || offSince.Sub(c.At) > 2*overdue.Every {
+	if c == nil {
+		return nil
+	}
+	applied := c.At.UnixMilli() <= r.Closed
+	tooEarly := offSince.Sub(c.At) > 2*overdue.Every
+	if applied || tooEarly {
 		return nil
 	}
 	return c

@@ -57,38 +57,56 @@ func (d *installationJobs) search(ctx context.Context, q discovery.Query, from d
 //
 // One instance at a time searches, and it stores all new long jobs. Meanwhile, find does not find
 // the job in other instances. The next check of unfinished ticks then continues the job.
-func (d *installationJobs) find(ctx context.Context, event events.Detail) (j catalog.Job, found bool, _ error) {
+func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ catalog.Job, found bool, _ error) {
 	name := event.About().Job
-	if ended, _ := event.(events.RunEnded); !d.continues || (ended.Outcome == string(singleton.Completed) && ended.Partition == nil) {
-		return j, false, nil
+	ended, _ := event.(events.RunEnded)
+	tickCompleted := ended.Outcome == string(singleton.Completed) && ended.Partition == nil
+	if !d.continues || tickCompleted {
+		return catalog.Job{}, false, nil
 	}
 	// The next poll reports a lock that cannot be read, and continues its job.
-	if lock, _ := control.New(d.app.Locks).Look(ctx, name); lock.Chain == nil || !strings.Contains(name, ":function:") {
-		return j, false, nil
+	lock, _ := control.New(d.app.Locks).Look(ctx, name)
+	if lock.Chain == nil || !strings.Contains(name, ":function:") {
+		return catalog.Job{}, false, nil
 	}
 	stored, err := d.load(ctx) // another instance may have found the job
-	if j, found = stored[name]; found || err != nil {
-		return j, found, err
+	if err != nil {
+		return catalog.Job{}, false, err
 	}
-	value, _ := d.searched.Load(name)
+	if j, found := stored[name]; found {
+		return j, true, nil
+	}
+	return d.searchFor(ctx, name, stored)
+}
+
+// searchFor stores the new long jobs, and returns the job of the named lock. It finds nothing if
+// another instance has the turn, or if it has searched for that lock in vain within [overdue.Every].
+func (d *installationJobs) searchFor(ctx context.Context, lock string, stored map[string]catalog.Job) (_ catalog.Job, found bool, _ error) {
+	value, _ := d.searched.Load(lock)
+	lastSearch, _ := value.(time.Time)
 	now := time.Now().Round(0)
-	if last, _ := value.(time.Time); now.Sub(last) < overdue.Every {
-		return j, false, nil
+	if now.Sub(lastSearch) < overdue.Every {
+		return catalog.Job{}, false, nil
 	}
-	turn, end := d.key+"#search", now.Add(discoveryTimeout)
-	if taken, err := d.items.TakeTurn(ctx, turn, "value", now, end); !taken {
-		return j, false, err
+	turn := d.key + "#search"
+	end := now.Add(discoveryTimeout)
+	taken, err := d.items.TakeTurn(ctx, turn, "value", now, end)
+	if !taken {
+		return catalog.Job{}, false, err
 	}
-	added, err := d.addNew(ctx, stored, discovery.FunctionName(name))
+	added, err := d.addNew(ctx, stored, discovery.FunctionName(lock))
 	// Leave a pause as long as the search. If this request fails, the turn expires.
-	_, _ = d.items.TakeTurn(ctx, turn, "value", end, time.Now().Add(time.Since(now)))
-	if i := slices.IndexFunc(added, func(j catalog.Job) bool { return j.Spec.Name == name }); i >= 0 {
-		return added[i], true, err
+	pause := time.Since(now)
+	_, _ = d.items.TakeTurn(ctx, turn, "value", end, time.Now().Add(pause))
+	for _, j := range added {
+		if j.Spec.Name == lock {
+			return j, true, err
+		}
 	}
 	if err == nil {
-		d.searched.Store(name, now)
+		d.searched.Store(lock, now)
 	}
-	return j, false, err
+	return catalog.Job{}, false, err
 }
 
 // addNew stores and returns the new long jobs. Of the functions that already have a stored job, it
@@ -98,12 +116,14 @@ func (d *installationJobs) addNew(ctx context.Context, stored map[string]catalog
 	for _, j := range stored {
 		known[discovery.FunctionName(j.Function)] = true
 	}
-	found, err := d.search(ctx, discovery.Query{Skip: func(f *discovery.Function) bool {
+	skip := func(f *discovery.Function) bool {
 		return f.Name != function && (known[f.Name] || f.Config.Settings.FinishWithin == 0)
-	}}, nil)
+	}
+	found, searchErr := d.search(ctx, discovery.Query{Skip: skip}, nil)
 	added := slices.DeleteFunc(resolve(found.Functions), func(j catalog.Job) bool {
 		_, exists := stored[j.Spec.Name]
 		return exists || !isLong(j)
 	})
-	return added, errors.Join(err, d.change(ctx, added, d.save))
+	saveErr := d.change(ctx, added, d.save)
+	return added, errors.Join(searchErr, saveErr)
 }

@@ -17,9 +17,10 @@ func (o *Observer) skippedEarlierToday(ctx context.Context, r events.RunEnded) b
 	}
 	for _, item := range r.Skipped {
 		day := item.Tick.Truncate(24 * time.Hour)
-		if !slices.ContainsFunc(lock.Skipped, func(earlier events.SkippedItem) bool {
-			return earlier.Key == item.Key && earlier.Tick.Before(item.Tick) && !earlier.Tick.Before(day)
-		}) {
+		earlierToday := func(other events.SkippedItem) bool {
+			return other.Key == item.Key && other.Tick.Before(item.Tick) && !other.Tick.Before(day)
+		}
+		if !slices.ContainsFunc(lock.Skipped, earlierToday) {
 			return false
 		}
 	}

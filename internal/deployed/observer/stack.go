@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
@@ -29,7 +30,7 @@ type cachedJobs struct {
 }
 
 func (l *longJobs) set(jobs map[string]catalog.Job) {
-	l.Store(&cachedJobs{jobs, time.Now().Round(0)}) // the monotonic clock may stop while Lambda freezes the process
+	l.Store(&cachedJobs{byName: jobs, read: time.Now().Round(0)}) // the monotonic clock may stop while Lambda freezes the process
 }
 
 // get calls read if the jobs are older than [manifestLifetime]. If they cannot be refreshed, it
@@ -58,9 +59,22 @@ type stackJobs struct {
 	path     string // Parameter Store path of the manifest; empty if the stack has no long job
 	observer string // this function's name
 	long     longJobs
+
+	schedules  *scheduler.Client
+	parameters *ssm.Client
 }
 
-// List implements [Jobs].
+func newStackJobs(app *wiring.App, path, observer string) *stackJobs {
+	return &stackJobs{
+		app: app, path: path, observer: observer,
+		schedules: scheduler.NewFromConfig(app.AWS),
+		// Allow more retries, because Parameter Store has a low rate limit and many partitions can
+		// trigger the observer at the same time.
+		parameters: ssm.NewFromConfig(app.AWS, func(o *ssm.Options) { o.RetryMaxAttempts = 5 }),
+	}
+}
+
+// List implements [Jobs]. A job with an invalid schedule gets a Problem.
 func (s *stackJobs) List(ctx context.Context, in overdue.Input) (l Listing, err error) {
 	for _, entry := range in.Jobs {
 		j, invalid := catalog.FromEntry(entry)
@@ -84,21 +98,21 @@ func (s *stackJobs) Long(ctx context.Context) (jobs map[string]catalog.Job, err 
 	if s.path == "" {
 		return jobs, nil
 	}
-	if jobs, err = s.long.get(ctx, s.app.Logger, s.readManifest); err != nil {
+	jobs, err = s.long.get(ctx, s.app.Logger, s.readManifest)
+	if err != nil {
 		return nil, fmt.Errorf("read the manifest at %s: %w", s.path, err)
 	}
 	return jobs, nil
 }
 
+// readManifest returns the jobs that this observer continues. Their deployment time is the latest
+// change of the manifest.
 func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	// Allow more retries, because Parameter Store has a low rate limit and many partitions can
-	// trigger the observer at the same time.
-	client := ssm.NewFromConfig(s.app.AWS, func(o *ssm.Options) { o.RetryMaxAttempts = 5 })
 	var all []manifest.Parameter
 	var deployed time.Time
-	for pages := ssm.NewGetParametersByPathPaginator(client, &ssm.GetParametersByPathInput{Path: &s.path}); pages.HasMorePages(); {
+	for pages := ssm.NewGetParametersByPathPaginator(s.parameters, &ssm.GetParametersByPathInput{Path: &s.path}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return nil, err

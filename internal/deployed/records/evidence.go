@@ -43,7 +43,8 @@ func (s *Store) read(ctx context.Context, job string, r health.Report, withLedge
 	if withLedger || r.TracksMissed() {
 		e.Ledger, ledgerErr = s.Ledger(ctx, job, r.TracksMissed())
 	}
-	if r = e.AddTo(r); r.NeedsAttention() || len(r.Unfinished().Entries) > 0 {
+	r = e.AddTo(r)
+	if r.NeedsAttention() || len(r.Unfinished().Entries) > 0 {
 		e.Closures, closuresErr = s.Closures(ctx, job)
 	}
 	return e, cmp.Or(ledgerErr, closuresErr)

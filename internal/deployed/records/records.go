@@ -76,7 +76,8 @@ func New(client *dynamodb.Client, table history.Config) (*Store, error) {
 	return &Store{client: client, table: table, history: runs}, nil
 }
 
-// Ledger returns a job's ledger. Its released record exists only if the job tracks missed ticks.
+// Ledger returns a job's ledger. It reads Released, the record that earlier releases know, only if the
+// job tracks missed ticks.
 func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l health.Ledger, err error) {
 	if tracksMissed {
 		l.Released, err = s.history.Missed(ctx, job)
@@ -143,7 +144,8 @@ func decodeClosures(record string) (all health.Closures) {
 // Close stores a closure. It needs only GetItem and UpdateItem. A job keeps its newest closure of a
 // trigger, and its newest 200 closures in all.
 func (s *Store) Close(ctx context.Context, job string, c health.Closure) error {
-	c.By, c.Reason = cut.Short(c.By, maxText), cut.Short(c.Reason, maxText)
+	c.By = cut.Short(c.By, maxText)
+	c.Reason = cut.Short(c.Reason, maxText)
 	return conditional.Retry(maxAttempts, func(*conditional.Conflict) error {
 		old, err := s.get(ctx, job, closuresSort)
 		if err != nil {
@@ -166,14 +168,16 @@ func (s *Store) Close(ctx context.Context, job string, c health.Closure) error {
 	})
 }
 
-// withClosure adds a closure, and removes the one that it repeats.
+// withClosure adds a closure, and removes the one that it repeats. If that exceeds maxClosures, it
+// also removes the oldest closure of ticks.
 func withClosure(all health.Closures, c health.Closure) health.Closures {
 	all = slices.DeleteFunc(all, func(old health.Closure) bool {
 		return old.Trigger == c.Trigger && old.First.Equal(c.First) && old.Last.Equal(c.Last)
 	})
 	all = append(all, c)
 	if len(all) > maxClosures {
-		oldest := max(slices.IndexFunc(all, func(old health.Closure) bool { return !old.Trigger }), 0)
+		oldest := slices.IndexFunc(all, func(old health.Closure) bool { return !old.Trigger })
+		oldest = max(oldest, 0) // only an invalid item has no closure of ticks
 		all = slices.Delete(all, oldest, oldest+1)
 	}
 	return all

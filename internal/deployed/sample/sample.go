@@ -59,7 +59,8 @@ type Function struct {
 // Run is the function's handler.
 func (f Function) Run(ctx context.Context, run *singleton.Run) (Result, error) {
 	id, part := installation.ParseCanary(f.Name)
-	table, key := installation.CanaryName(id, Table), lockkit.Item{Key: attribute.String(part)}
+	table := installation.CanaryName(id, Table)
+	key := lockkit.Item{Key: attribute.String(part)}
 	switch part {
 	case Long, Untagged:
 		return Result{Token: run.Token()}, writePage(ctx, run, table, key)

@@ -91,7 +91,8 @@ func Prepare(ctx context.Context, config Config) (*Canary, error) {
 		}
 	})
 	var err error
-	if c.installed, err = c.Stacks.Installed(ctx); err != nil {
+	c.installed, err = c.Stacks.Installed(ctx)
+	if err != nil {
 		return nil, err
 	}
 	observer, err := c.functions.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: new(installation.Observer)})
@@ -99,7 +100,8 @@ func Prepare(ctx context.Context, config Config) (*Canary, error) {
 		return nil, fmt.Errorf("read function %s: %w", installation.Observer, err)
 	}
 	c.observerRole = aws.ToString(observer.Role)
-	if c.names, err = newNames(hex.EncodeToString(id[:]), aws.ToString(observer.FunctionArn)); err != nil {
+	c.names, err = newNames(hex.EncodeToString(id[:]), aws.ToString(observer.FunctionArn))
+	if err != nil {
 		return nil, err
 	}
 	if err := c.requireObserver(ctx); err != nil {
@@ -109,7 +111,8 @@ func Prepare(ctx context.Context, config Config) (*Canary, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.leftovers, err = c.records(ctx); err != nil {
+	c.leftovers, err = c.records(ctx)
+	if err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -172,7 +175,7 @@ func (c *Canary) Run(ctx context.Context, report func(check.Finding)) error {
 	ctx, cancel := held.Context(ctx)
 	defer cancel()
 	earlier := c.removeLeftovers(ctx, held)
-	own := record{c.id, c.allLocks()}
+	own := record{id: c.id, locks: c.allLocks()}
 	startErr := c.save(ctx, own)
 	if startErr == nil {
 		(&run{Canary: c}).checkAll(ctx, report)
@@ -185,7 +188,9 @@ func (c *Canary) Run(ctx context.Context, report func(check.Finding)) error {
 	cleanup, cancelCleanup := context.WithTimeout(context.WithoutCancel(ctx), stackTimeout)
 	defer cancelCleanup()
 	c.logf("Cleaning up. If you interrupt this, the next canary finishes it.")
-	err = errors.Join(c.remove(cleanup, own), earlier, c.release(cleanup, held))
+	removeErr := c.remove(cleanup, own)
+	releaseErr := c.release(cleanup, held)
+	err = errors.Join(removeErr, earlier, releaseErr)
 	if err != nil {
 		err = &failure{got: "not everything was deleted" + codeOf(err), detail: err.Error()}
 	}

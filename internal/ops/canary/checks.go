@@ -33,7 +33,8 @@ func (r *run) deploy(ctx context.Context) (string, error) {
 	if err == nil {
 		return "deployed the samples for solotick " + cmp.Or(release.FindString(r.installed.Version), "of an unknown version"), nil
 	}
-	what, code := "the stack", codeOf(err)
+	what := "the stack"
+	code := codeOf(err)
 	for _, id := range slices.Sorted(maps.Keys(r.resources(true, time.Now()))) {
 		if strings.Contains(err.Error(), ": "+id+": ") {
 			what = "the resource " + id
@@ -42,7 +43,7 @@ func (r *run) deploy(ctx context.Context) (string, error) {
 	if match := handlerError.FindStringSubmatch(err.Error()); match != nil {
 		code = quoteCode(match[1])
 	}
-	return "", &failure{what + " was not created" + code, err.Error()}
+	return "", &failure{got: what + " was not created" + code, detail: err.Error()}
 }
 
 func (r *run) create(ctx context.Context, withARM bool) error {
@@ -52,14 +53,16 @@ func (r *run) create(ctx context.Context, withARM bool) error {
 	}
 	outputs, err := r.Stacks.CreateCanary(ctx, r.Stack(), template, r.parameters())
 	if err == nil {
-		r.deployed, r.queue, r.withARM = time.Now(), outputs[queueOutput], withARM
+		r.deployed = time.Now()
+		r.queue = outputs[queueOutput]
+		r.withARM = withARM
 	}
 	return err
 }
 
 func (r *run) checkLayer(ctx context.Context, s layerSample) (string, error) {
 	if s.architecture == arm && !r.withARM {
-		return "", &skipped{"this Region rejects arm64 functions", "Use x86_64 in this Region."}
+		return "", &skipped{reason: "this Region rejects arm64 functions", remedy: "Use x86_64 in this Region."}
 	}
 	var response struct {
 		sample.Result
@@ -68,7 +71,8 @@ func (r *run) checkLayer(ctx context.Context, s layerSample) (string, error) {
 	err := r.warmingUp(ctx, func() error {
 		return r.invoke(ctx, r.functionARN(s.part()), fmt.Appendf(nil, `{"tick": %q}`, time.Now().UTC().Format(time.RFC3339)), &response)
 	})
-	switch native := strings.Replace(response.Machine, "aarch64", arm, 1) == s.architecture; {
+	native := strings.Replace(response.Machine, "aarch64", arm, 1) == s.architecture
+	switch {
 	case err != nil:
 		return "", err
 	case response.Token == 0:
@@ -83,10 +87,13 @@ func (r *run) checkLayer(ctx context.Context, s layerSample) (string, error) {
 
 // checkDelivery waits for a completed tick on the lock that discovery predicts for a trigger.
 func (r *run) checkDelivery(ctx context.Context, part string) (string, error) {
-	j, announced := r.ticking(part), false
+	j := r.ticking(part)
+	announced := false
 	var lock control.State
 	err := until(ctx, r.deployed.Add(deliveryTimeout), pollInterval, func() (err error) {
-		if lock, err = control.New(r.locks).Look(ctx, j.lock()); err != nil || !lock.Tick.IsZero() && lock.Prev != nil {
+		lock, err = control.New(r.locks).Look(ctx, j.lock())
+		completed := !lock.Tick.IsZero() && lock.Prev != nil
+		if err != nil || completed {
 			return err
 		}
 		if !announced {
@@ -94,7 +101,7 @@ func (r *run) checkDelivery(ctx context.Context, part string) (string, error) {
 			r.logf("Waiting for a tick of the %s, which fires every minute", part)
 		}
 		if lock.Prev != nil {
-			return &failure{"a tick arrived, but its run did not complete", lock.Prev.Outcome + ": " + lock.Prev.Err}
+			return &failure{got: "a tick arrived, but its run did not complete", detail: lock.Prev.Outcome + ": " + lock.Prev.Err}
 		}
 		return failf("no tick took the trigger's lock within %s", deliveryTimeout)
 	})

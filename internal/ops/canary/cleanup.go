@@ -66,9 +66,8 @@ func (c *Canary) records(ctx context.Context) (all []record, _ error) {
 		stack, _ := attribute.Text(item[sortKey])
 		id := installation.CanaryOf(stack)
 		if locks, valid := item[attrLocks].(*types.AttributeValueMemberSS); valid && id != "" {
-			all = append(all, record{id, slices.DeleteFunc(locks.Value, func(lock string) bool {
-				return installation.CanaryOf(discovery.FunctionName(lock)) != id
-			})})
+			foreign := func(lock string) bool { return installation.CanaryOf(discovery.FunctionName(lock)) != id }
+			all = append(all, record{id: id, locks: slices.DeleteFunc(locks.Value, foreign)})
 		}
 	}
 	return all, nil

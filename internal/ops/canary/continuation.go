@@ -18,7 +18,8 @@ import (
 const (
 	// Lambda's loop detection ends a chain after about 16 invocations. A chain of minLimit to maxLimit
 	// invocations may have reached that limit, and a longer chain has passed it.
-	minLimit, maxLimit = 14, 16
+	minLimit = 14
+	maxLimit = 16
 	// maxLostEvents is how many of a tick's events can be lost. A run drops an event that takes too
 	// long to send.
 	maxLostEvents = 2
@@ -48,7 +49,8 @@ func (t *longTick) mayRepair() bool {
 
 // longestChain returns the number of invocations in the tick's longest chain.
 func (t *longTick) longestChain() int {
-	longest, start := 0, 0
+	longest := 0
+	start := 0
 	for _, end := range t.repaired {
 		longest = max(longest, end-start)
 		start = end
@@ -77,11 +79,14 @@ func (r *run) runLongTick(ctx context.Context) error {
 		return err
 	}
 	var checkErr error
-	for progressed, checked := time.Now(), time.Now(); wait.For(ctx, pollInterval); {
+	progressed := time.Now()
+	checked := progressed
+	for wait.For(ctx, pollInterval) {
 		pages, invocations, err := r.written(ctx, sample.Long)
 		if pages > r.long.pages {
 			r.long.pages = pages
-			progressed, checked = time.Now(), time.Now()
+			progressed = time.Now()
+			checked = time.Now()
 		}
 		stalled := time.Since(progressed) > stallTimeout
 		switch {

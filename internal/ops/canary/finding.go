@@ -30,10 +30,12 @@ type skipped struct{ reason, remedy string }
 func (s *skipped) Error() string { return s.reason }
 
 func needs(other string) error {
-	return &skipped{"it needs the check " + other + ", which did not pass", "Fix the check " + other + " first."}
+	return &skipped{reason: "it needs the check " + other + ", which did not pass", remedy: "Fix the check " + other + " first."}
 }
 
-func needsAWS(reason string) error { return &skipped{reason, "Run the canary in an AWS account."} }
+func needsAWS(reason string) error {
+	return &skipped{reason: reason, remedy: "Run the canary in an AWS account."}
+}
 
 // The forms of the outside text that a finding can quote. Neither can hold an account ID, an ARN, an
 // address or a URL.
@@ -60,22 +62,29 @@ func (c *Canary) finding(s step, seen string, err error) check.Finding {
 	skip, isSkipped := errors.AsType[*skipped](err)
 	switch {
 	case err == nil:
-		f.Result, f.Seen = check.Held, seen
+		f.Result = check.Held
+		f.Seen = seen
 	case isFailure:
-		f.Result, f.Expected, f.Got, f.Remedy = check.Broken, s.promise, failed.got, s.remedy
+		f.Result = check.Broken
+		f.Expected = s.promise
+		f.Got = failed.got
+		f.Remedy = s.remedy
 		if failed.detail != "" {
 			c.logf("%s: %s", s.name, failed.detail)
 		}
 	case isSkipped:
-		f.Reason, f.Remedy = skip.reason, skip.remedy
+		f.Reason = skip.reason
+		f.Remedy = skip.remedy
 	default:
 		c.logf("%s: %v", s.name, err)
 		request := "a request"
 		if op, ok := errors.AsType[*smithy.OperationError](err); ok {
 			request = "the request " + op.Operation() + " to " + op.Service()
 		}
-		f.Reason, f.Remedy = request+" failed"+codeOf(err), "Give your credentials that permission, and run the canary again."
-		if f.Transient = !strings.Contains(codeOf(err), "AccessDenied"); f.Transient {
+		f.Reason = request + " failed" + codeOf(err)
+		f.Remedy = "Give your credentials that permission, and run the canary again."
+		f.Transient = !strings.Contains(codeOf(err), "AccessDenied")
+		if f.Transient {
 			f.Remedy = "Read the error in the progress output, and run the canary again."
 		}
 	}

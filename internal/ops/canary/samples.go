@@ -49,7 +49,10 @@ type layerSample struct{ language, runtime, code, architecture string }
 
 func layerSamples() (all []layerSample) {
 	for _, architecture := range []string{x86, arm} {
-		all = append(all, layerSample{"python", "python3.13", pythonCode, architecture}, layerSample{"node", "nodejs24.x", nodeCode, architecture})
+		all = append(all,
+			layerSample{language: "python", runtime: "python3.13", code: pythonCode, architecture: architecture},
+			layerSample{language: "node", runtime: "nodejs24.x", code: nodeCode, architecture: architecture},
+		)
 	}
 	return all
 }
@@ -61,7 +64,12 @@ type goSample struct{ part, spec string }
 
 func goSamples() []goSample {
 	const long = `{"finishWithin": "1h"}`
-	return []goSample{{sample.Ticks, "{}"}, {sample.Long, long}, {sample.Untagged, long}, {sample.Killed, `{"lease": "6s"}`}}
+	return []goSample{
+		{part: sample.Ticks, spec: "{}"},
+		{part: sample.Long, spec: long},
+		{part: sample.Untagged, spec: long},
+		{part: sample.Killed, spec: `{"lease": "6s"}`},
+	}
 }
 
 // names derives the names of a canary's resources and locks.
@@ -75,14 +83,15 @@ func newNames(id, observerARN string) (names, error) {
 	if err != nil {
 		return names{}, fmt.Errorf("invalid ARN %q of the observer: %w", observerARN, err)
 	}
-	return names{id, account}, nil
+	return names{id: id, account: account}, nil
 }
 
 func (n names) name(part string) string { return installation.CanaryName(n.id, part) }
 
 func (n names) arn(service, resource string) string {
 	a := n.account
-	a.Service, a.Resource = service, resource
+	a.Service = service
+	a.Resource = resource
 	return a.String()
 }
 
@@ -96,7 +105,7 @@ type job struct {
 
 // ticking returns the job of a trigger that fires every minute.
 func (n names) ticking(part string) job {
-	j := job{n.functionARN(sample.Ticks), trigger.Source{ARN: n.arn("scheduler", "schedule/default/"+n.name(part))}}
+	j := job{target: n.functionARN(sample.Ticks), source: trigger.Source{ARN: n.arn("scheduler", "schedule/default/"+n.name(part))}}
 	switch part {
 	case rulePart:
 		j.source.ARN = n.arn("events", "rule/"+n.name(part))
@@ -108,7 +117,7 @@ func (n names) ticking(part string) job {
 
 // idle returns the job of a Go sample whose ticks the canary sends.
 func (n names) idle(part string) job {
-	j := job{n.functionARN(part), trigger.Source{ARN: n.arn("events", "rule/"+n.name(idlePart))}}
+	j := job{target: n.functionARN(part), source: trigger.Source{ARN: n.arn("events", "rule/"+n.name(idlePart))}}
 	if part == sample.Long {
 		j.target += ":" + alias
 	}

@@ -48,53 +48,83 @@ type step struct {
 // steps returns the checks in the order in which they run.
 func steps() []step {
 	all := []step{{
-		"stack", "CloudFormation deploys functions with the layer and the lock policy",
-		"Read CloudFormation's reason in the progress output. Your credentials must be able to create IAM roles and read the code bucket. If the bucket lacks the code, run `solotick install`.",
-		(*run).deploy,
+		name:    "stack",
+		promise: "CloudFormation deploys functions with the layer and the lock policy",
+		remedy:  "Read CloudFormation's reason in the progress output. Your credentials must be able to create IAM roles and read the code bucket. If the bucket lacks the code, run `solotick install`.",
+		run:     (*run).deploy,
 	}}
 	for _, s := range layerSamples() {
 		all = append(all, step{
-			s.part(), fmt.Sprintf("the layer starts and the client imports on %s and %s", s.runtime, s.architecture),
-			"Read the function's error in the progress output. " + checkPolicies + " If only the lock policy denies the lock, run `solotick install --lock-access table`.",
-			func(r *run, ctx context.Context) (string, error) { return r.checkLayer(ctx, s) },
+			name:    s.part(),
+			promise: fmt.Sprintf("the layer starts and the client imports on %s and %s", s.runtime, s.architecture),
+			remedy:  "Read the function's error in the progress output. " + checkPolicies + " If only the lock policy denies the lock, run `solotick install --lock-access table`.",
+			run:     func(r *run, ctx context.Context) (string, error) { return r.checkLayer(ctx, s) },
 		})
 	}
 	all = append(all,
 		step{
-			"observer", "the observer discovers and checks new jobs",
-			"Read the observer's error in the progress output. " + checkPolicies + reportBug, (*run).checkDiscovery,
+			name:    "observer",
+			promise: "the observer discovers and checks new jobs",
+			remedy:  "Read the observer's error in the progress output. " + checkPolicies + reportBug,
+			run:     (*run).checkDiscovery,
 		},
 		step{
-			"continuation", fmt.Sprintf("a Go tick of %d invocations finishes through a tagged alias", sample.Pages),
-			"Functions must be able to send events to the bus solotick, whose rule must be enabled, and the observer must be able to invoke tagged functions. " + checkPolicies + reportBug,
-			(*run).checkContinuation,
+			name:    "continuation",
+			promise: fmt.Sprintf("a Go tick of %d invocations finishes through a tagged alias", sample.Pages),
+			remedy:  "Functions must be able to send events to the bus solotick, whose rule must be enabled, and the observer must be able to invoke tagged functions. " + checkPolicies + reportBug,
+			run:     (*run).checkContinuation,
 		},
 		step{
-			"loop-detection", "Lambda's loop detection drops no continuation",
-			"Set RecursiveLoop to Allow on each function with finishWithin, and report a bug with the output of --json.", (*run).checkLoopDetection,
+			name:    "loop-detection",
+			promise: "Lambda's loop detection drops no continuation",
+			remedy:  "Set RecursiveLoop to Allow on each function with finishWithin, and report a bug with the output of --json.",
+			run:     (*run).checkLoopDetection,
 		},
 	)
 	for _, t := range []struct{ part, what, service string }{
-		{rulePart, "a rule", "EventBridge"}, {schedulePart, "a schedule without an input", "Scheduler"}, {scheduleInputPart, "a schedule with the tick in its input", "Scheduler"},
+		{part: rulePart, what: "a rule", service: "EventBridge"},
+		{part: schedulePart, what: "a schedule without an input", service: "Scheduler"},
+		{part: scheduleInputPart, what: "a schedule with the tick in its input", service: "Scheduler"},
 	} {
 		all = append(all, step{
-			t.part, t.what + " delivers a tick", t.service + " must be able to invoke functions, and this computer's clock must be right. " + checkPolicies + reportBug,
-			func(r *run, ctx context.Context) (string, error) { return r.checkDelivery(ctx, t.part) },
+			name:    t.part,
+			promise: t.what + " delivers a tick",
+			remedy:  t.service + " must be able to invoke functions, and this computer's clock must be right. " + checkPolicies + reportBug,
+			run:     func(r *run, ctx context.Context) (string, error) { return r.checkDelivery(ctx, t.part) },
 		})
 	}
 	const lockBug = "Do not rely on this installation. Report a bug with the output of --json."
 	return append(all,
-		step{"duplicate", "a duplicate of a delivered tick is dropped", lockBug, (*run).checkDuplicate},
 		step{
-			"alert", "the observer sends an alert about a killed run",
-			"The observer must be able to write its items in the lock table and, for the canary, to call sqs:SendMessage. " + checkPolicies + reportBug, (*run).checkAlert,
+			name:    "duplicate",
+			promise: "a duplicate of a delivered tick is dropped",
+			remedy:  lockBug,
+			run:     (*run).checkDuplicate,
 		},
 		step{
-			"untagged", "the observer is denied a function without the tag " + installation.ContinueTag,
-			"Remove any extra policy that lets the observer's role invoke functions. If it has none, report a bug with the output of --json.", (*run).checkUntagged,
+			name:    "alert",
+			promise: "the observer sends an alert about a killed run",
+			remedy:  "The observer must be able to write its items in the lock table and, for the canary, to call sqs:SendMessage. " + checkPolicies + reportBug,
+			run:     (*run).checkAlert,
 		},
-		step{"takeover", "the next run takes over from a killed run", "Read the function's error in the progress output, if any. " + checkPolicies + reportBug, (*run).checkTakeover},
-		step{"stale-write", "a write of the killed run is rejected after the takeover", lockBug, (*run).checkStaleWrite},
+		step{
+			name:    "untagged",
+			promise: "the observer is denied a function without the tag " + installation.ContinueTag,
+			remedy:  "Remove any extra policy that lets the observer's role invoke functions. If it has none, report a bug with the output of --json.",
+			run:     (*run).checkUntagged,
+		},
+		step{
+			name:    "takeover",
+			promise: "the next run takes over from a killed run",
+			remedy:  "Read the function's error in the progress output, if any. " + checkPolicies + reportBug,
+			run:     (*run).checkTakeover,
+		},
+		step{
+			name:    "stale-write",
+			promise: "a write of the killed run is rejected after the takeover",
+			remedy:  lockBug,
+			run:     (*run).checkStaleWrite,
+		},
 	)
 }
 
@@ -134,7 +164,8 @@ type run struct {
 // checkAll runs the steps until ctx is canceled.
 func (r *run) checkAll(ctx context.Context, report func(check.Finding)) {
 	for i, s := range steps() {
-		seen, err := "", needs("stack")
+		seen := ""
+		err := needs("stack")
 		if ctx.Err() == nil && (i == 0 || !r.deployed.IsZero()) {
 			seen, err = s.run(r, ctx)
 		}
@@ -149,7 +180,11 @@ func (r *run) checkAll(ctx context.Context, report func(check.Finding)) {
 // least one attempt.
 func until(ctx context.Context, deadline time.Time, interval time.Duration, try func() error) error {
 	for {
-		if err := try(); err == nil || !time.Now().Before(deadline) || !wait.For(ctx, interval) {
+		err := try()
+		if err == nil || !time.Now().Before(deadline) {
+			return err
+		}
+		if !wait.For(ctx, interval) {
 			return err
 		}
 	}
@@ -202,7 +237,7 @@ func (r *run) requestCheck(ctx context.Context) ([]string, error) {
 		err = r.invoke(ctx, installation.Observer, request, &response)
 	}
 	if err == nil && response.Error != "" {
-		err = &failure{"the observer's check failed", response.Error}
+		err = &failure{got: "the observer's check failed", detail: response.Error}
 	}
 	return response.Jobs, err
 }

@@ -22,7 +22,8 @@ type object = map[string]any
 type resources map[string]object
 
 func (r resources) add(id, kind string, properties object, after ...string) {
-	if r[id] = (object{"Type": "AWS::" + kind, "Properties": properties}); after != nil {
+	r[id] = object{"Type": "AWS::" + kind, "Properties": properties}
+	if after != nil {
 		r[id]["DependsOn"] = after
 	}
 }
@@ -90,7 +91,9 @@ func role(trust, permission object) object {
 
 func (c *Canary) addFunctions(r resources, withARM bool) {
 	add := func(part, variable, value string, properties object) {
-		properties["FunctionName"], properties["Role"], properties["Timeout"] = c.name(part), arnOf("SampleRole"), 30
+		properties["FunctionName"] = c.name(part)
+		properties["Role"] = arnOf("SampleRole")
+		properties["Timeout"] = 30
 		properties["Environment"] = object{"Variables": object{variable: value}}
 		r.add(logicalID(part), "Lambda::Function", properties, "Data")
 	}

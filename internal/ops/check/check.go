@@ -161,7 +161,8 @@ func causeOf(err error) string {
 type differences struct{ expected, got []string }
 
 func (d *differences) add(expected, got string) {
-	d.expected, d.got = append(d.expected, expected), append(d.got, got)
+	d.expected = append(d.expected, expected)
+	d.got = append(d.got, got)
 }
 
 // compare records a mismatch if the values differ.

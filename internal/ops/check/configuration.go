@@ -31,7 +31,8 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
 	if j.Found != nil {
 		return s.verifyAdopted(ctx, j.Found)
 	}
-	f, err := j.function, j.functionErr
+	f := j.function
+	err := j.functionErr
 	if isPlayground(err) {
 		return held("`solotick up` configures the function")
 	}

@@ -190,7 +190,8 @@ func (s *Stack) addToItem(n int64) types.TransactWriteItem {
 		UpdateExpression: aws.String("ADD n :n"), ExpressionAttributeValues: lockkit.Item{":n": attribute.Number(n)},
 	}
 	if ttl := s.locks.TTLAttribute(); ttl != "" {
-		u.UpdateExpression, u.ExpressionAttributeNames = aws.String("ADD n :n SET #ttl = :ttl"), map[string]string{"#ttl": ttl}
+		u.UpdateExpression = aws.String("ADD n :n SET #ttl = :ttl")
+		u.ExpressionAttributeNames = map[string]string{"#ttl": ttl}
 		u.ExpressionAttributeValues[":ttl"] = attribute.Number(s.expires)
 	}
 	return types.TransactWriteItem{Update: u}

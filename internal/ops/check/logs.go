@@ -32,7 +32,7 @@ type pacedLogs struct {
 }
 
 func newPacedLogs(client LogsClient) pacedLogs {
-	p := pacedLogs{client, make(chan time.Time, logsPerSecond)}
+	p := pacedLogs{client: client, slots: make(chan time.Time, logsPerSecond)}
 	for range logsPerSecond {
 		p.slots <- time.Time{}
 	}
@@ -42,7 +42,8 @@ func newPacedLogs(client LogsClient) pacedLogs {
 func pace[In, Out, Option any](ctx context.Context, p pacedLogs, call func(context.Context, In, ...Option) (Out, error), in In, options []Option) (Out, error) {
 	deadline := time.Now().Add(throttleTimeout)
 	for {
-		wait.For(ctx, time.Until(<-p.slots)) // if ctx is canceled, call returns the error
+		earliest := <-p.slots
+		wait.For(ctx, time.Until(earliest)) // if ctx is canceled, call returns the error
 		out, err := call(ctx, in, options...)
 		p.slots <- time.Now().Add(time.Second)
 		throttled := retry.IsErrorThrottles(retry.DefaultThrottles).IsErrorThrottle(err).Bool()

@@ -32,7 +32,7 @@ func (s *Stack) lockAccess(j *Job, actions ...string) (all []access) {
 		names = append(names, job.PartitionLock(j.Spec.Name, 0), job.PartitionLock(j.Spec.Name, job.MaxPartitions-1))
 	}
 	for _, name := range names {
-		all = append(all, access{actions, s.tableARN(), leadingKeys("LOCK#" + name), "LOCK#" + name})
+		all = append(all, access{actions: actions, resource: s.tableARN(), context: leadingKeys("LOCK#" + name), label: "LOCK#" + name})
 	}
 	return all
 }
@@ -65,10 +65,11 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 	d.compare("the observer's SOLOTICK_LOCK_TABLE", s.Manifest.Table.Name, lastPart(env.Variables["SOLOTICK_LOCK_TABLE"]))
 
 	invoke := func(j *Job) access {
-		return access{[]string{"lambda:InvokeFunction"}, s.arn("lambda", "function:"+j.Function), nil, j.Function}
+		return access{actions: []string{"lambda:InvokeFunction"}, resource: s.arn("lambda", "function:"+j.Function), label: j.Function}
 	}
-	allowed := s.simulate(ctx, o, append(s.lockAccess(j, "dynamodb:UpdateItem", "dynamodb:GetItem"), invoke(j),
-		access{[]string{"ssm:GetParametersByPath"}, s.arn("ssm", "parameter"+manifest.Path(s.Name)), nil, "the manifest"}), true)
+	readManifest := access{actions: []string{"ssm:GetParametersByPath"}, resource: s.arn("ssm", "parameter"+manifest.Path(s.Name)), label: "the manifest"}
+	needed := append(s.lockAccess(j, "dynamodb:UpdateItem", "dynamodb:GetItem"), invoke(j), readManifest)
+	allowed := s.simulate(ctx, o, needed, true)
 	// To detect a wildcard permission, test a function that the observer must not invoke: a job
 	// without FinishWithin, or else the observer itself.
 	forbidden := o
@@ -79,7 +80,9 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 	}
 	periodic := s.observerSchedule(ctx, j)
 	result := held("the observer %s can invoke the job's function, and both functions allow recursive invocations%s", o.Function, periodic.Seen)
-	for _, f := range []Finding{allowed, s.simulate(ctx, o, []access{invoke(forbidden)}, false), s.observerRule(ctx, j), periodic} {
+	denied := s.simulate(ctx, o, []access{invoke(forbidden)}, false)
+	rule := s.observerRule(ctx, j)
+	for _, f := range []Finding{allowed, denied, rule, periodic} {
 		switch f.Result {
 		case Broken:
 			d.add("for the observer, "+f.Expected, f.Got)
@@ -93,7 +96,8 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 // observerRule verifies the EventBridge rule that triggers the observer as soon as a run ends with
 // work remaining.
 func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
-	name, bus := lastPart(j.ObserverRule), &s.Manifest.Bus
+	name := lastPart(j.ObserverRule)
+	bus := &s.Manifest.Bus
 	if *bus == "" {
 		return notTried("the manifest has no bus, so the observer's rule cannot be read: set ManifestProps.Bus")
 	}
@@ -103,16 +107,18 @@ func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
 	}
 	var d differences
 	d.compare("the rule "+name+" to be", string(ruletypes.RuleStateEnabled), string(rule.State))
-	if want, got := `{"source":["`+events.Source+`"]}`, aws.ToString(rule.EventPattern); !sameJSON([]byte(want), []byte(got)) {
+	want := `{"source":["` + events.Source + `"]}`
+	if got := aws.ToString(rule.EventPattern); !sameJSON([]byte(want), []byte(got)) {
 		d.add("the event pattern "+want, orNone(got))
 	}
 	out, err := s.AWS.Rules.ListTargetsByRule(ctx, &eventbridge.ListTargetsByRuleInput{Rule: &name, EventBusName: bus})
 	if err != nil {
 		return d.or(requestFailed(err, "events:ListTargetsByRule"))
 	}
-	if !slices.ContainsFunc(out.Targets, func(t ruletypes.Target) bool {
+	isObserver := func(t ruletypes.Target) bool {
 		return aws.ToString(t.Arn) == aws.ToString(j.observer.function.FunctionArn)
-	}) {
+	}
+	if !slices.ContainsFunc(out.Targets, isObserver) {
 		d.add("the rule "+name+" to target "+j.Observer, "no such target")
 	}
 	return d.or(Finding{Result: Held})
@@ -140,7 +146,8 @@ func (s *Stack) observerSchedule(ctx context.Context, j *Job) Finding {
 		return d.or(held(""))
 	}
 	d.compare("the job's schedule in the input of "+what, j.Schedule, in.Schedules[j.Spec.Name])
-	read := s.simulate(ctx, j.observer, []access{{[]string{"scheduler:GetSchedule"}, s.arn("scheduler", "schedule/default/"+j.Schedule), nil, "the job's schedule"}}, true)
+	getSchedule := access{actions: []string{"scheduler:GetSchedule"}, resource: s.arn("scheduler", "schedule/default/"+j.Schedule), label: "the job's schedule"}
+	read := s.simulate(ctx, j.observer, []access{getSchedule}, true)
 	read.Seen = ""
 	return d.or(read)
 }

@@ -76,7 +76,8 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 		all = append(all, page.MetricFilters...)
 	}
 	var d differences
-	by, evaluated := "CloudWatch Logs", true
+	by := "CloudWatch Logs"
+	evaluated := true
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		pattern, exists := s.patternOf(all, name)
 		if !exists {
@@ -88,7 +89,8 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 			return filterResult{Finding: d.or(requestFailed(err, "logs:TestMetricFilter"))}
 		}
 		if !byService {
-			by, evaluated = "solotick, because this endpoint does not support TestMetricFilter", false
+			by = "solotick, because this endpoint does not support TestMetricFilter"
+			evaluated = false
 		}
 		for i, l := range lines {
 			if want := counts[name](l.Result); want != matched[i] {
@@ -101,7 +103,8 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 			}
 		}
 	}
-	return filterResult{d.or(held("all %d filters are correct (log lines tested: %d), as evaluated by %s", len(counts), len(lines), by)), evaluated}
+	correct := held("all %d filters are correct (log lines tested: %d), as evaluated by %s", len(counts), len(lines), by)
+	return filterResult{Finding: d.or(correct), evaluated: evaluated}
 }
 
 // recentLines returns the job's latest "run ended" log lines. If the check has just invoked the job
@@ -111,12 +114,17 @@ func (s *Stack) recentLines(ctx context.Context, j *Job) (lines []logLine, faile
 	if j.Logs == "" {
 		return fail(notTried("the function's log group is unknown"))
 	}
-	since, ownRun := time.Now().Add(-logHistory), j.invoked().failed == nil
+	since := time.Now().Add(-logHistory)
+	ownRun := j.invoked().failed == nil
 	if ownRun {
 		since = time.Now().Add(-time.Hour)
 	}
 	lines, err := s.runLines(ctx, j, since)
-	for end := time.Now().Add(logTimeout); err == nil && len(lines) == 0 && ownRun && time.Now().Before(end) && wait.For(ctx, pollInterval); {
+	end := time.Now().Add(logTimeout)
+	for err == nil && len(lines) == 0 && ownRun && time.Now().Before(end) {
+		if !wait.For(ctx, pollInterval) {
+			break
+		}
 		lines, err = s.runLines(ctx, j, since)
 	}
 	switch {
@@ -237,30 +245,24 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 			return notTried(noFilters)
 		}
 	}
-	var all, withoutData, off, firing []string
-	for pages := cloudwatch.NewDescribeAlarmsPaginator(s.AWS.Metrics, &cloudwatch.DescribeAlarmsInput{AlarmTypes: []metrictypes.AlarmType{metrictypes.AlarmTypeMetricAlarm}}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			return requestFailed(err, "cloudwatch:DescribeAlarms")
-		}
-		for _, a := range page.MetricAlarms {
-			if !s.hasAlarm(a) {
-				continue
-			}
-			name := aws.ToString(a.AlarmName)
-			all = append(all, name)
-			grace := alarmGrace
-			if w := a.WarmUpConfiguration; w != nil {
-				grace += time.Duration(aws.ToInt32(w.WarmUpPeriodDurationInMinutes)) * time.Minute
-			}
-			switch {
-			case !aws.ToBool(a.ActionsEnabled) || len(a.AlarmActions) == 0 && !s.AllowSilentAlarms:
-				off = append(off, name)
-			case a.StateValue == metrictypes.StateValueAlarm:
-				firing = append(firing, name)
-			case a.StateValue == metrictypes.StateValueInsufficientData && time.Since(aws.ToTime(a.AlarmConfigurationUpdatedTimestamp)) > grace:
-				withoutData = append(withoutData, name)
-			}
+	all, err := s.alarms(ctx)
+	if err != nil {
+		return requestFailed(err, "cloudwatch:DescribeAlarms")
+	}
+	if len(all) == 0 {
+		return notTried("the stack has no alarms: add cdk.NewMonitoring")
+	}
+	var withoutData, off, firing []string
+	for _, a := range all {
+		name := aws.ToString(a.AlarmName)
+		lacksAction := len(a.AlarmActions) == 0 && !s.AllowSilentAlarms
+		switch {
+		case !aws.ToBool(a.ActionsEnabled) || lacksAction:
+			off = append(off, name)
+		case a.StateValue == metrictypes.StateValueAlarm:
+			firing = append(firing, name)
+		case lacksData(a):
+			withoutData = append(withoutData, name)
 		}
 	}
 	var d differences
@@ -274,13 +276,37 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	if s.AllowSilentAlarms {
 		verified = "is evaluated"
 	}
-	switch {
-	case len(all) == 0:
-		return notTried("the stack has no alarms: add cdk.NewMonitoring")
-	case len(firing) > 0:
+	if len(firing) > 0 {
 		return d.or(held("every alarm on solotick's metrics %s (%d checked); firing: %s", verified, len(all), strings.Join(firing, ", ")))
 	}
 	return d.or(held("every alarm on solotick's metrics %s (%d checked), and none is firing", verified, len(all)))
+}
+
+// alarms returns the alarms on the stack's metrics.
+func (s *Stack) alarms(ctx context.Context) (all []metrictypes.MetricAlarm, _ error) {
+	in := &cloudwatch.DescribeAlarmsInput{AlarmTypes: []metrictypes.AlarmType{metrictypes.AlarmTypeMetricAlarm}}
+	for pages := cloudwatch.NewDescribeAlarmsPaginator(s.AWS.Metrics, in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range page.MetricAlarms {
+			if s.hasAlarm(a) {
+				all = append(all, a)
+			}
+		}
+	}
+	return all, nil
+}
+
+// lacksData reports whether an alarm still has no data after its warm-up period and alarmGrace.
+func lacksData(a metrictypes.MetricAlarm) bool {
+	grace := alarmGrace
+	if w := a.WarmUpConfiguration; w != nil {
+		grace += time.Duration(aws.ToInt32(w.WarmUpPeriodDurationInMinutes)) * time.Minute
+	}
+	age := time.Since(aws.ToTime(a.AlarmConfigurationUpdatedTimestamp))
+	return a.StateValue == metrictypes.StateValueInsufficientData && age > grace
 }
 
 // hasAlarm reports whether the alarm uses a metric in the stack's namespace.

@@ -139,7 +139,8 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 	if err != nil {
 		return noRun(notTried("cannot build a test event for the last completed tick: %v", err))
 	}
-	began, name := time.Now(), s.scheduleName(j)
+	began := time.Now()
+	name := s.scheduleName(j)
 	target := j.target
 	target.Input = aws.String(string(input))
 	s.created.Store(name, true)
@@ -161,7 +162,8 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 		// could come from an operator's manual run of the same tick.
 		direct := slices.IndexFunc(lines, func(l logLine) bool { return l.RequestID == invoked.result.RequestID })
 		for _, l := range lines {
-			if direct >= 0 && l.at.After(lines[direct].at) && l.Tick.Equal(invoked.result.Tick) && l.Source == events.KindManual {
+			afterDirect := direct >= 0 && l.at.After(lines[direct].at)
+			if afterDirect && l.Tick.Equal(invoked.result.Tick) && l.Source == events.KindManual {
 				return testRun{line: l}
 			}
 		}

@@ -51,60 +51,87 @@ type ScannedTrigger struct {
 // Scan reports whether each function is a job or can become one, without changing or invoking it.
 // For each adopted function, it tests the role with the IAM policy simulator.
 func Scan(ctx context.Context, cfg aws.Config, functions []*discovery.Function) []Scanned {
-	services, current := Clients(cfg, dynamodb.NewFromConfig(cfg)), currentLayer(ctx, cfg, functions)
+	services := Clients(cfg, dynamodb.NewFromConfig(cfg))
+	current := currentLayer(ctx, cfg, functions)
 	observer := sync.OnceValue(func() observerState { return readObserver(ctx, cfg) })
 	// Omit a healthy $LATEST if only the function's aliases are scheduled.
 	listed := slices.DeleteFunc(slices.Clone(functions), func(f *discovery.Function) bool {
-		return f.Triggers == nil && len(f.Problems()) == 0 && slices.ContainsFunc(functions, func(alias *discovery.Function) bool { return alias != f && alias.Name == f.Name })
+		isAlias := func(other *discovery.Function) bool { return other != f && other.Name == f.Name }
+		return f.Triggers == nil && len(f.Problems()) == 0 && slices.ContainsFunc(functions, isAlias)
 	})
 	var unreadable atomic.Bool
 	return wait.Each(listed, concurrentJobs, func(_ int, f *discovery.Function) Scanned {
-		s := Scanned{Function: f.Target(), Runtime: f.Runtime, Problems: append(f.Problems(), PolicyProblems(ctx, services, f)...)}
-		s.Problems = append(s.Problems, observerProblems(ctx, cfg, f, observer)...)
-		s.Problems = slices.Concat(s.Problems, oldLimitProblems(f, current, observer), destinationProblems(ctx, cfg, f))
-		s.Problems = append(s.Problems, lockProblems(ctx, services.DynamoDB, f, &unreadable)...)
-		var verified bool
-		verified, s.Problems = verifyWrapper(ctx, services.DynamoDB, f, s.Problems)
-		if isOlderLayer(f.Layer, current) && !f.Managed && !f.Go {
-			text := "it uses an old solotick layer: redeploy it with " + current
-			if f.Config.Settings.FinishWithin > 0 {
-				text += ", because a layer that does not support finishWithin fails every tick"
-			}
-			s.Problems = append(s.Problems, discovery.Problem{Code: "layer", Warning: true, Text: text})
+		problems := slices.Concat(
+			f.Problems(),
+			PolicyProblems(ctx, services, f),
+			observerProblems(ctx, cfg, f, observer),
+			oldLimitProblems(f, current, observer),
+			destinationProblems(ctx, cfg, f),
+			lockProblems(ctx, services.DynamoDB, f, &unreadable),
+		)
+		verified, problems := verifyWrapper(ctx, services.DynamoDB, f, problems)
+		inputs, inputProblems := f.SuggestInputs()
+		problems = slices.Concat(problems, oldLayerProblems(f, current), inputProblems)
+		return Scanned{
+			Function: f.Target(),
+			Runtime:  f.Runtime,
+			State:    stateOf(f, problems),
+			Triggers: scannedTriggers(f, verified),
+			Problems: problems,
+			Inputs:   inputs,
 		}
-		for _, t := range f.Triggers {
-			var event trigger.Event
-			if !f.Managed {
-				event, _ = f.Config.Predict(t.Source)
-				if !verified && event.Guarantee != trigger.Unlocked {
-					event.Guarantee = unverified
-				}
-			}
-			s.Triggers = append(s.Triggers, ScannedTrigger{Name: t.Name(), Schedule: t.Schedule, Guarantee: event.Guarantee, Disabled: t.Disabled})
-		}
-		if settings := f.Config.Settings; settings.After != "" && f.Adopted {
-			t := ScannedTrigger{Name: "after " + settings.After, Schedule: cmp.Or(settings.Schedule, "-"), Guarantee: trigger.OncePerTick}
-			if !verified {
-				t.Guarantee = unverified
-			}
-			s.Triggers = append(s.Triggers, t)
-		}
-		inputs, problems := f.SuggestInputs()
-		s.Inputs, s.Problems = inputs, append(s.Problems, problems...)
-		switch blocked := slices.ContainsFunc(s.Problems, func(p discovery.Problem) bool { return !p.Warning }); {
-		case f.Managed:
-			s.State = "managed"
-		case f.Adopted && blocked, f.Incomplete:
-			s.State = Broken
-		case f.Adopted:
-			s.State = "job"
-		case blocked:
-			s.State = "blocked"
-		default:
-			s.State = "ready"
-		}
-		return s
 	})
+}
+
+// oldLayerProblems warns about a layer that is older than the installed version, current.
+func oldLayerProblems(f *discovery.Function, current string) (all []discovery.Problem) {
+	if isOlderLayer(f.Layer, current) && !f.Managed && !f.Go {
+		text := "it uses an old solotick layer: redeploy it with " + current
+		if f.Config.Settings.FinishWithin > 0 {
+			text += ", because a layer that does not support finishWithin fails every tick"
+		}
+		all = append(all, discovery.Problem{Code: "layer", Warning: true, Text: text})
+	}
+	return all
+}
+
+// scannedTriggers lists a function's schedules and its After setting. The verified argument is the
+// result of [verifyWrapper].
+func scannedTriggers(f *discovery.Function, verified bool) (all []ScannedTrigger) {
+	for _, t := range f.Triggers {
+		var event trigger.Event
+		if !f.Managed {
+			event, _ = f.Config.Predict(t.Source)
+			if !verified && event.Guarantee != trigger.Unlocked {
+				event.Guarantee = unverified
+			}
+		}
+		all = append(all, ScannedTrigger{Name: t.Name(), Schedule: t.Schedule, Guarantee: event.Guarantee, Disabled: t.Disabled})
+	}
+	if settings := f.Config.Settings; settings.After != "" && f.Adopted {
+		t := ScannedTrigger{Name: "after " + settings.After, Schedule: cmp.Or(settings.Schedule, "-"), Guarantee: trigger.OncePerTick}
+		if !verified {
+			t.Guarantee = unverified
+		}
+		all = append(all, t)
+	}
+	return all
+}
+
+// stateOf returns the value of [Scanned.State].
+func stateOf(f *discovery.Function, problems []discovery.Problem) string {
+	blocked := slices.ContainsFunc(problems, func(p discovery.Problem) bool { return !p.Warning })
+	switch {
+	case f.Managed:
+		return "managed"
+	case f.Adopted && blocked, f.Incomplete:
+		return Broken
+	case f.Adopted:
+		return "job"
+	case blocked:
+		return "blocked"
+	}
+	return "ready"
 }
 
 // verifyWrapper reports whether the function's configuration or one of its locks shows that the
@@ -165,7 +192,8 @@ func PolicyProblems(ctx context.Context, services Services, f *discovery.Functio
 		return nil
 	}
 	s := &Stack{AWS: services, account: account, Manifest: manifest.Manifest{Table: manifest.Table{Name: installation.Name}}}
-	switch finding := checkLockRole(ctx, s, adoptedJob(catalog.FromDiscovery(jobs[0]))); finding.Result {
+	finding := checkLockRole(ctx, s, adoptedJob(catalog.FromDiscovery(jobs[0])))
+	switch finding.Result {
 	case NotTried:
 		return []discovery.Problem{{Code: "policy", Text: "cannot verify the permissions of the function's role: " + finding.Reason, Warning: true}}
 	case Held:

@@ -33,7 +33,8 @@ func oldLimitProblems(f *discovery.Function, current string, observer func() obs
 // destinationProblems warns about an on-success destination. An invocation that does not complete
 // a tick can still succeed, so that Lambda does not retry it.
 func destinationProblems(ctx context.Context, cfg aws.Config, f *discovery.Function) []discovery.Problem {
-	if f.Managed || f.Triggers == nil && f.Config.Settings.After == "" {
+	getsNoTicks := f.Triggers == nil && f.Config.Settings.After == ""
+	if f.Managed || getsNoTicks {
 		return nil
 	}
 	long := f.Config.Settings.FinishWithin > 0

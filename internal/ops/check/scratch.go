@@ -41,12 +41,14 @@ const (
 
 // lockScratch locks the temporary resources, and deletes any that an earlier check left behind.
 func (s *Stack) lockScratch(ctx context.Context) {
-	if s.locks, s.err = s.openTable(s.AWS.DynamoDB); s.err != nil {
+	s.locks, s.err = s.openTable(s.AWS.DynamoDB)
+	if s.err != nil {
 		return
 	}
 	s.items = make(chan struct{}, 1)
 	s.expires = time.Now().Add(scratchTTL).Unix()
-	if s.lease, s.err = s.locks.Acquire(ctx, permission.Lock, scratchLease, lockkit.GiveUpWhenAlive()); s.err == nil {
+	s.lease, s.err = s.locks.Acquire(ctx, permission.Lock, scratchLease, lockkit.GiveUpWhenAlive())
+	if s.err == nil {
 		s.remove(ctx, func(string) bool { return true })
 	}
 }
@@ -95,7 +97,10 @@ func (s *Stack) releaseScratch(ctx context.Context) (left []string) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout)
 	defer cancel()
-	left = s.remove(ctx, func(name string) bool { _, created := s.created.Load(name); return created })
+	left = s.remove(ctx, func(name string) bool {
+		_, created := s.created.Load(name)
+		return created
+	})
 	err := s.lease.Release(ctx)
 	if err == nil {
 		err = s.deleteItem(ctx, permission.Lock)
@@ -166,7 +171,8 @@ func (s *Stack) deleteTable(ctx context.Context, name string) error {
 func (s *Stack) deleteItem(ctx context.Context, name string) error {
 	in := &dynamodb.DeleteItemInput{TableName: aws.String(s.locks.Table()), Key: s.itemKey(name)}
 	if name == permission.Lock {
-		in.ConditionExpression, in.ExpressionAttributeNames = aws.String("attribute_not_exists(#owner)"), map[string]string{"#owner": lockkit.AttrOwner}
+		in.ConditionExpression = aws.String("attribute_not_exists(#owner)")
+		in.ExpressionAttributeNames = map[string]string{"#owner": lockkit.AttrOwner}
 	}
 	_, err := s.AWS.DynamoDB.DeleteItem(ctx, in)
 	if conditional.Failed(err) {

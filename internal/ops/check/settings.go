@@ -36,8 +36,10 @@ func compareVersions(cli, stack string) Finding {
 	const expected = "matching CLI and stack versions"
 	install := fmt.Sprintf("go install %s/cmd/solotick@%s", version.Module, stack)
 	switch {
-	case cli == "" || stack == "":
-		return notTried("the %s has no release version", map[bool]string{true: "CLI", false: "stack"}[cli == ""])
+	case cli == "":
+		return notTried("the CLI has no release version")
+	case stack == "":
+		return notTried("the stack has no release version")
 	case version.Older(cli, stack):
 		return broken(expected, fmt.Sprintf("CLI %s and stack %s; run: %s", cli, stack, install))
 	case version.Older(stack, cli):
@@ -111,13 +113,14 @@ func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
 		if !arn.IsARN(bus) {
 			bus = s.arn("events", "event-bus/"+bus)
 		}
-		all = append(all, access{[]string{"events:PutEvents"}, bus, map[string]string{"events:source": events.Source}, "the bus"})
+		all = append(all, access{actions: []string{"events:PutEvents"}, resource: bus, context: map[string]string{"events:source": events.Source}, label: "the bus"})
 	}
 	if j.Logs != "" {
-		all = append(all, access{[]string{"logs:CreateLogStream", "logs:PutLogEvents"}, s.arn("logs", "log-group:"+j.Logs+":log-stream:x"), nil, "its log group"})
+		stream := s.arn("logs", "log-group:"+j.Logs+":log-stream:x")
+		all = append(all, access{actions: []string{"logs:CreateLogStream", "logs:PutLogEvents"}, resource: stream, label: "its log group"})
 	}
 	if j.Found == nil {
-		all = append(all, access{[]string{"sqs:SendMessage"}, s.queueARN(j.Failed), nil, "its queue of failed ticks"})
+		all = append(all, access{actions: []string{"sqs:SendMessage"}, resource: s.queueARN(j.Failed), label: "its queue of failed ticks"})
 	}
 	return s.simulate(ctx, j, all, true)
 }
@@ -133,11 +136,13 @@ func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
 	if j.Found != nil { // All jobs of a function share its role, so use another function's lock.
 		other = j.Found.Function.ARN + "-2"
 	}
-	return s.simulate(ctx, j, []access{
-		{[]string{"dynamodb:UpdateItem", "dynamodb:PutItem", "dynamodb:DeleteItem"}, s.tableARN(), leadingKeys("LOCK#" + other), "the lock of another job"},
-		{[]string{"dynamodb:DeleteItem"}, s.tableARN(), leadingKeys("LOCK#" + j.Spec.Name), "its own lock"},
-		{[]string{"dynamodb:Scan", "dynamodb:DeleteTable"}, s.tableARN(), nil, "the lock table"},
-	}, false)
+	writes := []string{"dynamodb:UpdateItem", "dynamodb:PutItem", "dynamodb:DeleteItem"}
+	forbidden := []access{
+		{actions: writes, resource: s.tableARN(), context: leadingKeys("LOCK#" + other), label: "the lock of another job"},
+		{actions: []string{"dynamodb:DeleteItem"}, resource: s.tableARN(), context: leadingKeys("LOCK#" + j.Spec.Name), label: "its own lock"},
+		{actions: []string{"dynamodb:Scan", "dynamodb:DeleteTable"}, resource: s.tableARN(), label: "the lock table"},
+	}
+	return s.simulate(ctx, j, forbidden, false)
 }
 
 // simulationContext returns the condition keys of a real request. The simulator treats omitted
@@ -201,9 +206,11 @@ func checkSchedule(_ context.Context, s *Stack, j *Job) Finding {
 		return readFailed("the schedule "+j.Schedule, j.scheduleErr, "scheduler:GetSchedule")
 	}
 	var d differences
-	state, starts := schedulertypes.ScheduleStateEnabled, "starts"
+	state := schedulertypes.ScheduleStateEnabled
+	starts := "starts"
 	if j.Disabled {
-		state, starts = schedulertypes.ScheduleStateDisabled, "is disabled as configured and targets"
+		state = schedulertypes.ScheduleStateDisabled
+		starts = "is disabled as configured and targets"
 	}
 	d.compare("the state", string(state), string(j.schedule.State))
 	d.compare("the expression", j.Spec.Schedule, aws.ToString(j.schedule.ScheduleExpression))

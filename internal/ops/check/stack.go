@@ -129,7 +129,8 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		out, err := services.DynamoDB.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &m.Table.Name})
-		if s.tableErr = err; err == nil {
+		s.tableErr = err
+		if err == nil {
 			s.table = out.Table
 		}
 	})
@@ -137,8 +138,10 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 		j := &Job{Job: catalog.FromManifest(job)}
 		reading.Go(func() {
 			function, err := services.Lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &job.Function})
-			if j.functionErr = err; err == nil {
-				j.function, j.role = function, aws.ToString(function.Role)
+			j.functionErr = err
+			if err == nil {
+				j.function = function
+				j.role = aws.ToString(function.Role)
 			}
 		})
 		return j
@@ -182,7 +185,8 @@ func (s *Stack) Region() string { return s.account.Region }
 // arn returns the ARN of a resource in the stack's account and Region.
 func (s *Stack) arn(service, resource string) string {
 	a := s.account
-	a.Service, a.Resource = service, resource
+	a.Service = service
+	a.Resource = resource
 	return a.String()
 }
 
@@ -227,14 +231,18 @@ func (s *Stack) Needs() permission.Policy {
 			Failed: s.queueARN(j.Failed), Undelivered: s.queueARN(j.Undelivered),
 		}
 		if hasTrigger(j) {
-			of.Schedule, of.Deliverer = s.arn("scheduler", "schedule/default/"+j.Schedule), orAny(aws.ToString(j.target.RoleArn))
+			of.Schedule = s.arn("scheduler", "schedule/default/"+j.Schedule)
+			of.Deliverer = orAny(aws.ToString(j.target.RoleArn))
 		}
 		if j.Logs != "" {
 			of.Logs = s.arn("logs", "log-group:"+j.Logs)
 		}
 		if o := j.observer; o != nil {
-			of.Observer, of.ObserverRole, of.Partitioned = s.arn("lambda", "function:"+o.Function), orAny(o.role), j.Spec.Partitions > 0
-			of.ObserverRule, of.ObserverSchedule = j.ObserverRule, s.arn("scheduler", "schedule/default/"+j.ObserverSchedule)
+			of.Observer = s.arn("lambda", "function:"+o.Function)
+			of.ObserverRole = orAny(o.role)
+			of.Partitioned = j.Spec.Partitions > 0
+			of.ObserverRule = j.ObserverRule
+			of.ObserverSchedule = s.arn("scheduler", "schedule/default/"+j.ObserverSchedule)
 		}
 		p.Jobs = append(p.Jobs, of)
 	}
@@ -261,7 +269,9 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 		findings = append(findings, found)
 		go func() {
 			f := try()
-			f.Check, f.Promise, f.Job = c.Name, c.Promise, job
+			f.Check = c.Name
+			f.Promise = c.Promise
+			f.Job = job
 			for _, text := range []*string{&f.Seen, &f.Expected, &f.Got, &f.Reason} {
 				*text = accountNumber.ReplaceAllLiteralString(*text, "ACCOUNT")
 			}
@@ -285,7 +295,8 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 		}
 	}
 	for _, found := range findings {
-		if f := <-found; ctx.Err() == nil { // an interrupted check has no valid result
+		f := <-found
+		if ctx.Err() == nil { // an interrupted check has no valid result
 			report(f)
 		}
 	}

@@ -63,7 +63,8 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 	if err != nil {
 		return Result{}, err
 	}
-	if s.id != p.current.id || !maps.Equal(s.parameters, p.current.parameters) || !maps.Equal(s.outputs, p.current.outputs) {
+	changed := s.id != p.current.id || !maps.Equal(s.parameters, p.current.parameters) || !maps.Equal(s.outputs, p.current.outputs)
+	if changed {
 		return Result{}, errChanged
 	}
 	if s.rolledBack() {

@@ -62,7 +62,8 @@ func (a *Account) uploadOnce(ctx context.Context, bucket string, code Code) erro
 
 // deleteBucket deletes the code from the default bucket, and then the bucket if it is empty.
 func (a *Account) deleteBucket(ctx context.Context) error {
-	bucket, owner := aws.String(a.defaultBucket()), &a.caller.AccountID
+	bucket := aws.String(a.defaultBucket())
+	owner := &a.caller.AccountID
 	in := &s3.ListObjectsV2Input{Bucket: bucket, Prefix: aws.String(keyPrefix), ExpectedBucketOwner: owner}
 	for pages := s3.NewListObjectsV2Paginator(a.buckets, in); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)

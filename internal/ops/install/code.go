@@ -100,7 +100,8 @@ func download(ctx context.Context, release string) (string, error) {
 	cmd.Dir = os.TempDir() // outside the user's module
 	out, err := cmd.Output()
 	var module struct{ Dir, Error string }
-	if err = cmp.Or(err, json.Unmarshal(out, &module)); err != nil {
+	decodeErr := json.Unmarshal(out, &module) // a failed download also prints JSON
+	if err := cmp.Or(err, decodeErr); err != nil {
 		return "", fmt.Errorf("download solotick %s: %w\n%s", release, err, module.Error)
 	}
 	return module.Dir, nil
@@ -112,10 +113,14 @@ func (c *Code) build(ctx context.Context, source string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	script, observer := filepath.Join(dir, "solotick"), filepath.Join(dir, "bootstrap")
-	amd64, arm64 := script+"-x86_64", script+"-aarch64"
+	script := filepath.Join(dir, "solotick")
+	observer := filepath.Join(dir, "bootstrap")
+	amd64 := script + "-x86_64"
+	arm64 := script + "-aarch64"
 	for _, b := range []struct{ file, pkg, arch string }{
-		{amd64, "./cmd/solotick-wrapper", "amd64"}, {arm64, "./cmd/solotick-wrapper", "arm64"}, {observer, "./cmd/observer", "amd64"},
+		{file: amd64, pkg: "./cmd/solotick-wrapper", arch: "amd64"},
+		{file: arm64, pkg: "./cmd/solotick-wrapper", arch: "arm64"},
+		{file: observer, pkg: "./cmd/observer", arch: "amd64"},
 	} {
 		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w -buildid=", "-o", b.file, b.pkg)
 		cmd.Dir = source
@@ -127,7 +132,8 @@ func (c *Code) build(ctx context.Context, source string) error {
 	if err := os.WriteFile(script, []byte(launcher), 0o600); err != nil {
 		return err
 	}
-	if c.layer, err = lambdazip.Pack(clients.Layer(), script, amd64, arm64); err != nil {
+	c.layer, err = lambdazip.Pack(clients.Layer(), script, amd64, arm64)
+	if err != nil {
 		return err
 	}
 	c.observer, err = lambdazip.Pack(nil, observer)

@@ -58,7 +58,8 @@ func (p *Plan) managesKey() bool {
 
 // planKey keeps the key of a table that an earlier installation left, and adds the key's warnings.
 func (p *Plan) planKey(ctx context.Context) error {
-	key, reused := p.settings[installation.TableKey], p.settings[installation.ExistingTable] == "true"
+	key := p.settings[installation.TableKey]
+	reused := p.settings[installation.ExistingTable] == "true"
 	if p.changes(installation.TableKey) && key != "" {
 		p.warnings = append(p.warnings, keyWarning)
 	}
@@ -69,7 +70,7 @@ func (p *Plan) planKey(ctx context.Context) error {
 	}
 	current, _, err := p.account.tableKey(ctx)
 	switch {
-	case awserr.HasCode(err, "ResourceNotFoundException"):
+	case awserr.HasCode(err, "ResourceNotFoundException"): // no earlier installation has left a table
 	case err != nil:
 		return err
 	case keeps:
@@ -132,7 +133,8 @@ func (a *Account) applyKey(ctx context.Context, key string) error {
 	requested := false // DynamoDB allows only four changes a day
 	for deadline := time.Now().Add(keyChangeTimeout); time.Now().Before(deadline); {
 		current, changing, err := a.tableKey(ctx)
-		if err != nil || current == key && !changing {
+		applied := current == key && !changing
+		if err != nil || applied {
 			return err
 		}
 		if !changing && !requested {

@@ -92,22 +92,17 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{account: a, options: o, current: s}
-	if p.settings, err = defaults(sharedTemplate); err != nil {
+	p.settings, err = defaults(sharedTemplate)
+	if err != nil {
 		return nil, err
 	}
 	p.settings[installation.CodeBucket] = a.defaultBucket()
-	var unknown []string // set by a newer CLI
+	var unknown []string
 	if !p.creates() {
-		for name, value := range s.parameters {
-			if _, known := p.settings[name]; known {
-				p.settings[name] = value
-			} else if value != "" {
-				unknown = append(unknown, name+"="+value)
-			}
-		}
+		unknown = p.keepInstalledSettings()
 	}
 	maps.Copy(p.settings, o.Settings)
-	switch installed := p.current.version(); {
+	switch {
 	case o.VerifyOnly:
 		// Test the per-function policy even if it is not installed, to show whether it would work.
 		p.settings[installation.LockAccess] = cmp.Or(o.Settings[installation.LockAccess], installation.FunctionAccess)
@@ -117,18 +112,10 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 			return nil, err
 		}
 		p.settings[installation.ExistingTable] = strconv.FormatBool(exists)
-	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
-		return nil, a.withRemedy(a.failure(s), "aws cloudformation continue-update-rollback --stack-name "+s.name)
-	case s.status == stacktypes.StackStatusUpdateFailed:
-		// The failed update was deployed with rollback disabled.
-		return nil, a.withRemedy(a.failure(s), "aws cloudformation rollback-stack --stack-name "+s.name)
-	case s.status == stacktypes.StackStatusCreateFailed, s.status == stacktypes.StackStatusDeleteFailed:
-		return nil, a.withRemedy(a.failure(s), "solotick uninstall")
-	case semver.Compare(o.Version, installed) < 0 && !o.Downgrade: // a build from a clone counts as older than every release
-		return nil, fmt.Errorf("%s is installed, but this CLI is %s: %w", installed, cmp.Or(o.Version, devel), errDowngrade)
-	case len(unknown) > 0 && !o.Downgrade: // builds from a clone have no version to compare
-		slices.Sort(unknown)
-		return nil, fmt.Errorf("this CLI would remove the installed settings %s: %w", strings.Join(unknown, ", "), errDowngrade)
+	default:
+		if err := p.checkUpdate(unknown); err != nil {
+			return nil, err
+		}
 	}
 	if err := p.planKey(ctx); err != nil {
 		return nil, err
@@ -137,6 +124,41 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		p.warnings = append(p.warnings, topicWarning)
 	}
 	return p, nil
+}
+
+// keepInstalledSettings copies the stack's parameters to the plan. It returns the settings that this
+// CLI does not know, because a newer CLI has set them, as sorted NAME=VALUE pairs.
+func (p *Plan) keepInstalledSettings() (unknown []string) {
+	for name, value := range p.current.parameters {
+		if _, known := p.settings[name]; known {
+			p.settings[name] = value
+		} else if value != "" {
+			unknown = append(unknown, name+"="+value)
+		}
+	}
+	slices.Sort(unknown)
+	return unknown
+}
+
+// checkUpdate rejects an update of a failed stack, and a downgrade that the user has not allowed.
+func (p *Plan) checkUpdate(unknownSettings []string) error {
+	a := p.account
+	s := p.current
+	o := p.options
+	switch {
+	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
+		return a.withRemedy(a.failure(s), "aws cloudformation continue-update-rollback --stack-name "+s.name)
+	case s.status == stacktypes.StackStatusUpdateFailed:
+		// The failed update was deployed with rollback disabled.
+		return a.withRemedy(a.failure(s), "aws cloudformation rollback-stack --stack-name "+s.name)
+	case s.status == stacktypes.StackStatusCreateFailed, s.status == stacktypes.StackStatusDeleteFailed:
+		return a.withRemedy(a.failure(s), "solotick uninstall")
+	case semver.Compare(o.Version, s.version()) < 0 && !o.Downgrade: // a build from a clone counts as older than every release
+		return fmt.Errorf("%s is installed, but this CLI is %s: %w", s.version(), cmp.Or(o.Version, devel), errDowngrade)
+	case len(unknownSettings) > 0 && !o.Downgrade: // builds from a clone have no version to compare
+		return fmt.Errorf("this CLI would remove the installed settings %s: %w", strings.Join(unknownSettings, ", "), errDowngrade)
+	}
+	return nil
 }
 
 // defaults returns the parameters of a template with their default values. An upgrade keeps the
@@ -252,7 +274,9 @@ func (p *Plan) String() string {
 	if p.options.VerifyOnly {
 		return b.String() + formatWarnings(p.warnings)
 	}
-	action, table, access := "create with version ", "kept if you uninstall", "only its own locks"
+	action := "create with version "
+	table := "kept if you uninstall"
+	access := "only its own locks"
 	if p.current.rolledBack() {
 		action = "delete the failed stack, then " + action
 	} else if !p.creates() {

@@ -61,7 +61,8 @@ func (a *Account) verify(ctx context.Context, p *Plan, code Code) error {
 func (a *Account) probe(ctx context.Context, function string, ownOnly bool) error {
 	a.logf("Testing the lock policy. IAM can take a few minutes to apply it.")
 	own := "LOCK#" + function
-	deadline, lastFailure := time.Now().Add(propagationTimeout), time.Now()
+	deadline := time.Now().Add(propagationTimeout)
+	lastFailure := time.Now()
 	for {
 		denied, err := a.expect(ctx, function, true, own, own+"#alias/live#rule/hourly")
 		// DynamoDB calls KMS only after IAM has allowed the request, so the policy has propagated.
@@ -76,7 +77,8 @@ func (a *Account) probe(ctx context.Context, function string, ownOnly bool) erro
 			}
 			break
 		}
-		if err != nil && time.Now().After(deadline) || cannotInvoke(err) {
+		failedTooLong := err != nil && time.Now().After(deadline)
+		if failedTooLong || cannotInvoke(err) {
 			return err
 		}
 		if !wait.For(ctx, maxPollInterval) {
@@ -123,9 +125,11 @@ func (a *Account) expect(ctx context.Context, function string, allowed bool, key
 		if allowed && mentionsKMS.MatchString(r.Reason) {
 			return nil, fmt.Errorf("%w: %s\n%s", ErrKey, r.Reason, keyRemedy)
 		}
-		decision, wrong := "allowed", r.Allowed
+		decision := "allowed"
+		wrong := r.Allowed
 		if allowed {
-			decision, wrong = "denied", nil
+			decision = "denied"
+			wrong = nil
 			for _, action := range r.Denied {
 				if effectOf(action) == "" {
 					wrong = append(wrong, action)

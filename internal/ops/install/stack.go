@@ -84,16 +84,20 @@ func (a *Account) reread(ctx context.Context, known stack) (stack, error) {
 	name := known.name
 	s := stack{name: name}
 	out, err := a.stacks.DescribeStacks(ctx, &cloudformation.DescribeStacksInput{StackName: aws.String(cmp.Or(known.id, name))})
-	if isValidationError(err, "does not exist") || err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete) {
+	deleted := err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete)
+	if isValidationError(err, "does not exist") || deleted {
 		return s, nil
 	}
 	if err != nil {
 		return s, fmt.Errorf("read stack %s: %w", name, err)
 	}
 	found := out.Stacks[0]
-	s.id, s.status, s.reason = aws.ToString(found.StackId), found.StackStatus, aws.ToString(found.StackStatusReason)
+	s.id = aws.ToString(found.StackId)
+	s.status = found.StackStatus
+	s.reason = aws.ToString(found.StackStatusReason)
 	s.updated = aws.ToTime(found.LastUpdatedTime)
-	s.parameters, s.outputs = map[string]string{}, map[string]string{}
+	s.parameters = map[string]string{}
+	s.outputs = map[string]string{}
 	for _, p := range found.Parameters {
 		s.parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue)
 	}
@@ -195,7 +199,8 @@ func (a *Account) newEvents(ctx context.Context, s stack, seen map[string]bool) 
 	}
 	for _, e := range slices.Backward(out.StackEvents) {
 		if id := aws.ToString(e.EventId); !seen[id] {
-			seen[id], events = true, append(events, e)
+			seen[id] = true
+			events = append(events, e)
 		}
 	}
 	return events
@@ -223,9 +228,9 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 		})
 		return "", err
 	}
-	op := operation{update, func(after stack) bool { return after.updated.After(s.updated) }}
+	op := operation{start: update, isResult: func(after stack) bool { return after.updated.After(s.updated) }}
 	if s.id == "" {
-		op = operation{create, func(after stack) bool { return after.id != "" }}
+		op = operation{start: create, isResult: func(after stack) bool { return after.id != "" }}
 	}
 	a.logf("Deploying stack %s", s.name)
 	after, err := a.follow(ctx, s, op)

@@ -58,8 +58,9 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 	if err != nil {
 		return fmt.Errorf("find the roles that have the policy: %w", err)
 	}
-	if users = append(users, roles...); len(users) > 0 {
-		return &inUseError{users}
+	users = append(users, roles...)
+	if len(users) > 0 {
+		return &inUseError{users: users}
 	}
 	if s.id == "" {
 		a.logf("Stack %s does not exist. Only leftover resources will be deleted.", s.name)
@@ -95,6 +96,7 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 // some tools never delete them.
 func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err error) {
 	prefix := a.arn("lambda", a.region, "layer:"+installation.Name+":")
+	isOurs := func(l types.Layer) bool { return strings.HasPrefix(aws.ToString(l.Arn), prefix) }
 	published := map[string][]string{}
 	for pages := lambda.NewListFunctionsPaginator(a.functions, &lambda.ListFunctionsInput{FunctionVersion: types.FunctionVersionAll}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
@@ -102,12 +104,16 @@ func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err
 			return nil, nil, err
 		}
 		for _, f := range page.Functions {
-			switch name, version := aws.ToString(f.FunctionName), aws.ToString(f.Version); {
-			case !slices.ContainsFunc(f.Layers, func(l types.Layer) bool { return strings.HasPrefix(aws.ToString(l.Arn), prefix) }):
-			case strings.HasPrefix(version, "$LATEST"):
+			if !slices.ContainsFunc(f.Layers, isOurs) {
+				continue
+			}
+			name := aws.ToString(f.FunctionName)
+			version := aws.ToString(f.Version)
+			if strings.HasPrefix(version, "$LATEST") {
 				users = append(users, name)
-			default:
-				published[name], versions = append(published[name], version), append(versions, name+":"+version)
+			} else {
+				published[name] = append(published[name], version)
+				versions = append(versions, name+":"+version)
 			}
 		}
 	}
@@ -129,7 +135,8 @@ func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err
 }
 
 func routesTo(alias types.AliasConfiguration, version string) bool {
-	return aws.ToString(alias.FunctionVersion) == version || alias.RoutingConfig != nil && alias.RoutingConfig.AdditionalVersionWeights[version] > 0
+	weighted := alias.RoutingConfig != nil && alias.RoutingConfig.AdditionalVersionWeights[version] > 0
+	return aws.ToString(alias.FunctionVersion) == version || weighted
 }
 
 func (a *Account) policyUsers(ctx context.Context) (users []string, err error) {
