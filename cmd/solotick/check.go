@@ -18,7 +18,7 @@ import (
 )
 
 func newCheck(t *target) *cobra.Command {
-	var canary, yes, policy, split, silent bool
+	var canary, yes, policy, split, silent, testAlert bool
 	cmd := &cobra.Command{
 		Use:   "check [JOB...]",
 		Short: "verify a deployment in your AWS account",
@@ -48,11 +48,18 @@ the layer, triggers, continuations, takeover and alerts.
 It touches none of your functions, and sends nothing to the alert topic. It
 needs credentials that can create IAM roles. Each result is "passed", "failed"
 or "not tried", with a remedy. The --json output then has no account IDs, ARNs
-or error messages, so you can paste it into a bug report.`,
+or error messages, so you can paste it into a bug report.
+
+With --test-alert, the command runs no checks. The observer instead sends a test
+alert for each JOB. The alert goes to the SNS topic, and to the event bus with
+the function's tag. Without a JOB, the observer sends one alert without a tag.
+The alert pages like a real one, and is resolved 5 to 15 minutes later. This
+needs lambda:InvokeFunction on the observer.`,
 		Example: `  solotick --stack shop check
   solotick --stack shop check --json >report.json
   solotick --stack shop check --policy --split
-  solotick check --canary`,
+  solotick check --canary
+  solotick check --test-alert nightly-report`,
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if canary {
@@ -66,6 +73,9 @@ or error messages, so you can paste it into a bug report.`,
 			}
 			if t.table != "" {
 				return errors.New("check requires a deployed stack: use --stack instead of --table")
+			}
+			if testAlert {
+				return t.testAlert(cmd, args)
 			}
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
@@ -106,8 +116,12 @@ or error messages, so you can paste it into a bug report.`,
 	cmd.Flags().BoolVar(&silent, "allow-silent-alarms", false, "do not fail if an alarm has no topic")
 	cmd.Flags().BoolVar(&canary, "canary", false, "test the installation with temporary sample functions")
 	cmd.Flags().BoolVar(&yes, "yes", false, "with --canary, skip confirmation")
+	cmd.Flags().BoolVar(&testAlert, "test-alert", false, "send a test alert instead of running the checks")
 	for _, other := range []string{"policy", "split", "allow-silent-alarms"} {
 		cmd.MarkFlagsMutuallyExclusive("canary", other)
+	}
+	for _, other := range []string{"allow-silent-alarms", "canary", "policy", "split", "yes"} {
+		cmd.MarkFlagsMutuallyExclusive("test-alert", other)
 	}
 	return cmd
 }
