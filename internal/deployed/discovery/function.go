@@ -19,8 +19,6 @@ import (
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/deployed/wrapper"
 	"github.com/solotick/solotick/internal/describe"
-	"github.com/solotick/solotick/internal/schedule"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 const (
@@ -76,20 +74,6 @@ type Trigger struct {
 	target    string // function ARN, with any qualifier
 	encrypted bool   // the schedule cannot be decrypted, so only ARN and target are set
 }
-
-// Problem describes a setting that prevents or weakens locking for a function. Its JSON field
-// names are stable.
-type Problem struct {
-	Code    string `json:"code"`
-	Text    string `json:"text"`
-	Warning bool   `json:"warning,omitempty"` // the function may work anyway
-
-	untilLocked bool
-	mayRun      bool // the configuration is not supported, but does not prove that ticks fail
-}
-
-// UntilLocked reports whether the problem is a doubt that ends when a run acquires the lock.
-func (p Problem) UntilLocked() bool { return p.untilLocked }
 
 // Target returns the name to pass to Lambda's Invoke: NAME or NAME:QUALIFIER.
 func (f *Function) Target() string { return strings.TrimSuffix(f.Name+":"+f.Qualifier, ":") }
@@ -361,70 +345,4 @@ func startsWrapper(runtime string) bool {
 	languages := []string{"nodejs", "python", "java", "dotnet", "ruby"}
 	versionAt := strings.IndexAny(runtime, "0123456789")
 	return versionAt > 0 && slices.Contains(languages, runtime[:versionAt]) && !slices.Contains(older, runtime)
-}
-
-func (f *Function) reject(code, text string) {
-	f.problems = append(f.problems, Problem{Code: code, Text: text})
-}
-
-func (f *Function) warn(code, text string) {
-	f.problems = append(f.problems, Problem{Code: code, Text: text, Warning: true})
-}
-
-// lastProblem returns the problem of the latest call of reject or warn.
-func (f *Function) lastProblem() *Problem { return &f.problems[len(f.problems)-1] }
-
-// Problems returns everything in the function's configuration and triggers that prevents or
-// weakens locking. A problem's text can quote the value of a solotick environment variable, so the
-// observer uses [Job.Problem] instead.
-func (f *Function) Problems() []Problem {
-	if f.Managed {
-		return nil
-	}
-	all := slices.Clone(f.problems)
-	if f.Partial {
-		all = append(all, Problem{Code: "schedule", Warning: true, Text: "some of its schedules were not read, because there are too many: pass the function's name to read them all"})
-	}
-	for _, t := range f.Triggers {
-		all = append(all, f.triggerProblems(t)...)
-	}
-	return append(all, f.scheduleWarnings()...)
-}
-
-// triggerProblems returns the problems of one trigger's input, lock and schedule.
-func (f *Function) triggerProblems(t Trigger) (all []Problem) {
-	event, stuck := f.Config.Predict(t.Source)
-	if text, found := f.continuationProblem(t); found {
-		all = append(all, Problem{Code: "input", Text: text, Warning: t.Disabled})
-	} else if event.Guarantee == trigger.Unlocked {
-		all = append(all, f.unlockedInput(t, stuck))
-	}
-	if _, valid := f.lock(event.Trigger); !valid && !slices.Contains(f.badVariables, trigger.NameVariable) {
-		text := fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)
-		all = append(all, Problem{Code: "settings", Text: text})
-	}
-	if f.Config.IgnoresTick(t.Source) {
-		text := fmt.Sprintf(`the input of %s is a default event with extra fields, so the current layer runs a duplicate delivery again: to run once per tick, remove "version" from the input`, t.Name())
-		all = append(all, Problem{Code: "input", Text: text, Warning: true})
-	}
-	if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {
-		text := fmt.Sprintf("missed ticks of %s cannot be detected: %v", t.Name(), err)
-		all = append(all, Problem{Code: "schedule", Text: text, Warning: true})
-	}
-	return all
-}
-
-// unlockedInput describes a trigger whose input takes no lock, or has a constant time if stuck is set.
-// It is only a warning if the trigger is disabled, or if unreadable variables may declare the input.
-func (f *Function) unlockedInput(t Trigger, stuck bool) Problem {
-	risk := "bypasses the lock, even during a pause"
-	if f.Config.Native() {
-		risk = "is rejected by solotick.Start"
-	}
-	if stuck {
-		risk = "has a constant time, so it runs only once"
-	}
-	text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
-	variablesUnreadable := slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code == "environment" })
-	return Problem{Code: "input", Text: text, Warning: variablesUnreadable || t.Disabled}
 }
