@@ -11,13 +11,18 @@ import (
 // withoutValues removes the value of each variable except SOLOTICK_SPEC from an error about the
 // settings. The error ends up in logs and dead letters, which more people can read than the function's
 // configuration. `solotick scan` shows the values.
-func withoutValues(err error) error {
-	quoting := regexp.MustCompile(`(invalid [A-Z][A-Z\d_]+|fence exemption)(?:: job)? "(?:[^"\\]|\\.)*"…?`)
+func withoutValues(err error, variables map[string]string) error {
+	quoting := regexp.MustCompile(`(invalid (\w+)|fence exemption)(?:: job)? "(?:[^"\\]|\\.)*"…?`)
 	text := quoting.ReplaceAllStringFunc(err.Error(), func(match string) string {
-		if strings.HasPrefix(match, "invalid "+describe.Spec) {
+		parts := quoting.FindStringSubmatch(match)
+		label := parts[1]
+		name := parts[2]
+		_, isSet := variables[name]
+		isSpecField := !isSet && name != strings.ToUpper(name) // as in `invalid lease "3x"`
+		if name == describe.Spec || isSpecField {
 			return match
 		}
-		return quoting.ReplaceAllString(match, "$1")
+		return label
 	})
 	if text == err.Error() {
 		return err

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/describe"
 )
 
@@ -55,5 +56,16 @@ func TestInvalidSettingsQuoteOnlySpec(t *testing.T) {
 		if text := log.String() + err.Error(); strings.Count(text, name) < 3 || strings.Contains(text, "private") != (name == describe.Spec) {
 			t.Errorf("%s: got %s", name, text)
 		}
+	}
+}
+
+func TestInvalidSettingsOmitValueOfLowerCaseVariable(t *testing.T) {
+	var table string
+	variables := map[string]string{"ordersTable": "private value"}
+	invalid := wiring.CheckOwn(variables, []wiring.Variable{wiring.Table("ordersTable", "with the orders", &table)})
+	r := Runner{Logger: slog.New(slog.DiscardHandler), Variables: variables, Invalid: invalid}
+	_, err := r.Run(t.Context(), r.Receive(t.Context(), []byte(`{"tick": "2025-12-01T02:00:00Z"}`), 0), nil)
+	if err == nil || !strings.Contains(err.Error(), "invalid ordersTable") || strings.Contains(err.Error(), "private") {
+		t.Errorf("got %v, want the variable's name without its value", err)
 	}
 }
