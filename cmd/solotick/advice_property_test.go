@@ -303,6 +303,8 @@ func (o *onCall) followAlert(m simulation.Message) {
 	for line := range strings.Lines(m.Text) {
 		step := adviceStep{Text: text, Command: strings.TrimPrefix(strings.TrimSpace(line), "Run: ")}
 		switch {
+		case strings.HasPrefix(line, "If NEW_JOB replaces"): // no plan renames its job
+			return
 		case step.isRemedy():
 			if !o.closeWhatRan(step) && !o.promptWarns(step) {
 				o.run(step, exitOK)

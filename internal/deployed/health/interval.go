@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // Records is what the observer reads to explain an interval.
@@ -52,6 +53,7 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 		ticks = ticks.withoutDelivered(tick)
 	}
 	markBypassedRetries(ticks)
+	v.markMissingRetries(ticks, records.History)
 	return ticks
 }
 
@@ -104,6 +106,30 @@ func markBypassedRetries(ticks tickList) {
 		case m.cause == CauseFailed && retryOverlaps:
 			ticks[i].blocked = true
 		}
+	}
+}
+
+// markMissingRetries marks the failed ticks that have fewer recorded attempts than Lambda makes by default.
+func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
+	type attempt struct {
+		tick int   // an index of ticks
+		at   int64 // tells attempts apart, because queries can return an entry twice
+	}
+	seen := map[attempt]bool{}
+	attempts := make([]int, len(ticks))
+	for _, entry := range entries {
+		switch entry.Detail.(type) {
+		case events.RunStarted, events.RunEnded:
+			h := entry.Detail.About()
+			a := attempt{tick: ticks.find(v.onTime(h.Tick)), at: h.At.UnixMilli()}
+			if a.tick >= 0 && !seen[a] {
+				seen[a] = true
+				attempts[a.tick]++
+			}
+		}
+	}
+	for i, m := range ticks {
+		ticks[i].retryMissing = m.cause == CauseFailed && attempts[i] <= job.MaxRetries
 	}
 }
 

@@ -16,6 +16,9 @@ type missedTick struct {
 	// run could not reach the lock, so a bypass may have followed before its retry.
 	blocked bool
 	waived  bool // an operator has skipped the tick
+	// retryMissing reports that the tick failed, and that the history lacks some of Lambda's attempts. They
+	// may have run without the lock, if the function was deployed in between.
+	retryMissing bool
 }
 
 func (m missedTick) hasCause() bool { return m.cause != "" }
@@ -96,11 +99,12 @@ func (l tickList) ranges() (all []MissedTicks) {
 			all[last].Last = m.due
 			all[last].Count++
 			all[last].passed = later(all[last].passed, m.passed)
+			all[last].retryMissing = all[last].retryMissing || m.retryMissing
 			continue
 		}
 		all = append(all, MissedTicks{
 			First: m.due, Last: m.due, Count: 1, Cause: m.cause,
-			times: m.times, passed: m.passed, blocked: m.blocked, waived: m.waived,
+			times: m.times, passed: m.passed, blocked: m.blocked, waived: m.waived, retryMissing: m.retryMissing,
 		})
 	}
 	return all

@@ -57,7 +57,10 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 		}
 		ignoredError = ignoredError || e.Kind == health.KindIgnoredError
 	}
-	if start := b.startOfLoss(ctx, delivered, ignoredError); !start.IsZero() && start.Before(since) {
+	start := b.startOfLoss(ctx, delivered, ignoredError)
+	// The original interval is longer after missed ticks, and can be shorter under an earlier schedule.
+	differs := start.Before(since) || start.Sub(since) >= time.Minute
+	if !start.IsZero() && differs {
 		return b.originalStart(start, ignoredError)
 	}
 	return since

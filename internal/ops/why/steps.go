@@ -79,6 +79,9 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 	if !f.neverLocked() || advice.Command.effect != runs || f.superseded() {
 		return nil
 	}
+	if !f.Tick.After(f.Health.Since) { // the command omits a tick from before a schedule change or a resume
+		return nil
+	}
 	due := Command{line: f.FormatCommand("run", "", "--due")}
 	blockedWithoutHolder := s.lead.reason == Blocked && !f.State.Held()
 	unexplained := s.lead.reason == NoTrace || blockedWithoutHolder

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+func TestSkippedTicksOutliveTheirSchedule(t *testing.T) {
+	const earlier = "cron(0 1 * * ? *)"
+	for name, c := range map[string]struct {
+		ticks     int
+		editFirst bool // the skipped ticks belong to two schedules
+	}{
+		"one tick":      {ticks: 1},
+		"several ticks": {ticks: 3},
+		"two schedules": {ticks: 2, editFirst: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterFirstTick(t, &simulation.Function{Schedule: simulation.Nightly}, func(s *simulation.Installation, f *simulation.Function) {
+				f.Fails = true
+				s.PassTicks(f, c.ticks)
+				if c.editFirst {
+					s.Reschedule(f, earlier)
+					s.PassTicks(f, c.ticks)
+				}
+				f.Fails = false
+				s.Want(exitOK, "progress export --skip --reason manual --yes")
+				s.PassTicks(f, 1)
+				s.Reschedule(f, earlier)
+				s.PassTicks(f, 1)
+				s.Want(exitOK, "status export --check", "not covered")
+				runListedCommands(s, f)
+				s.Want(exitOK, "why export", "Nothing to do.")
+			})
+		})
+	}
+}
+
+func TestGapOfUnknownScheduleHasNoRunCommand(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Nightly}, func(s *simulation.Installation, f *simulation.Function) {
+		s.HoldEvents = true // the observer learns nothing about the ticks
+		end := s.TableOutage()
+		s.PassTicks(f, 2)
+		s.Reschedule(f, "cron(0 1 * * ? *)")
+		end()
+		s.Want(exitOK, "progress export --skip --tick 02:00 --reason manual --yes")
+		s.PassTicks(f, 1)
+		out := s.Want(exitOK, "status export --check", "not covered", "schedule has changed").Stdout
+		if strings.Contains(out, "run export") {
+			s.Errorf("status prints a run command:\n%s", out)
+		}
+		_, command, _ := strings.Cut(out, "`solotick ")
+		command, _, _ = strings.Cut(command, "`")
+		s.Want(exitOK, command)
+		s.Want(exitOK, "why export", "Nothing to do.")
+	})
+}
+
+func TestRerunOfIgnoredErrorKeepsItsIntervalUnderSparserSchedule(t *testing.T) {
+	long := &simulation.Function{Schedule: simulation.Hourly, Spec: `{"finishWithin":"1h"}`, Items: 3, FailAt: 1}
+	afterFirstTick(t, long, func(s *simulation.Installation, f *simulation.Function) {
+		s.PassTicks(f, 1)
+		f.IgnoresError = true
+		s.PassTicks(f, 1)
+		f.IgnoresError = false
+		s.Reschedule(f, "cron(0 0/6 * * ? *)")
+		s.PassTicks(f, 1)
+		runListedCommands(s, f)
+	})
+}
+
+func TestFailedTickAsksToCheckLogIfRetryMayHaveBypassedLock(t *testing.T) {
+	for name, c := range map[string]struct {
+		failsFor time.Duration
+		asks     bool
+	}{
+		"bypass before the retry":  {asks: true},
+		"bypass after all retries": {failsFor: 5 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+				f.Fails = true
+				s.Until(s.NextDue(f, time.Now()).Add(c.failsFor))
+				f.Fails = false
+				for _, f.Bypass = range []bool{true, false} {
+					s.Deploy(f)
+					s.Pass(12 * time.Minute)
+				}
+				s.PassTicks(f, 1)
+				out := s.Want(exitFailed, "status export --check", "(failed)").Stdout
+				if asks := strings.Contains(out, "check the log first"); asks != c.asks {
+					s.Errorf("asks is %t, want %t:\n%s", asks, c.asks, out)
+				}
+			})
+		})
+	}
+}
+
+func TestWhyOffersNoRunDueForTickBeforeItsSchedule(t *testing.T) {
+	job := &simulation.Function{Schedule: simulation.Nightly, Runtime: simulation.GoStart, Items: 2}
+	afterFirstTick(t, job, func(s *simulation.Installation, f *simulation.Function) {
+		s.DropTicks = true
+		s.PassTicks(f, 1)
+		s.Want(exitFailed, "why export", "run --due")
+		s.Reschedule(f, "cron(0 1 * * ? *)")
+		s.Pass(12 * time.Minute)
+		if out := s.Shell("why export").Stdout; strings.Contains(out, "--due") {
+			s.Errorf("why offers a command that would not run the tick:\n%s", out)
+		}
+	})
+}
