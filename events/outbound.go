@@ -89,11 +89,19 @@ type RunEnded struct {
 	Warning     string           `json:"warning,omitempty"`
 	Error       string           `json:"error,omitempty"`
 	Skipped     []SkippedItem    `json:"skipped,omitempty"` // the items that this tick has skipped so far
+	Ignored     *IgnoredError    `json:"ignored,omitempty"` // set if the handler ignored an error, so the tick may lack work
 
 	Partition     *int `json:"partition,omitempty"`      // set if the run is for one partition
 	Partitions    int  `json:"partitions,omitempty"`     // the tick's partition count
 	Final         bool `json:"final,omitempty"`          // the run is the final step of a partitioned tick
 	PartitionDone bool `json:"partition_done,omitempty"` // the run completed its partition
+}
+
+// IgnoredError is an error that does not keep its tick from completing.
+type IgnoredError struct {
+	Error string `json:"error"` // shortened to about 120 bytes
+	// AfterCommit is true if the error occurred after the handler's Commit, and false if its loop failed.
+	AfterCommit bool `json:"after_commit,omitempty"`
 }
 
 // SkippedItem is an item that a job's loop skipped after a permanent error.

@@ -53,6 +53,7 @@ func full() []events.Detail {
 			},
 			WaitedMS: 1, WorkedMS: 2, Requests: 3, Counts: map[string]int64{"a": 4}, LogStream: "s", Warning: "w", Error: "e",
 			Skipped: []events.SkippedItem{{Tick: at("2026-12-01T01:00:00Z"), Key: "k", Reason: "r"}},
+			Ignored: &events.IgnoredError{Error: "i", AfterCommit: true},
 		},
 		events.LockTakenOver{
 			Header: h, FormerHolder: "f", FormerToken: 5, UnknownClient: true, FormerTick: at("2026-11-30T01:00:00Z"),

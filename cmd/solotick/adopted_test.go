@@ -121,7 +121,7 @@ func testAdoptedFunctionByName(t *testing.T) {
 	w.want(exitOK, "history report", "operator: run", "forced")
 	w.want(exitOK, "check --policy", "lambda:ListFunctions", "LOCK#"+accounttest.FunctionARN+"report#rule/nightly")
 	w.want(exitCannotRun, "status reprot", `"report"`)
-	w.want(exitCannotRun, "invoke report --stack solotick", "solotick run")
+	w.want(exitCannotRun, "invoke report --stack solotick", "solotick --region us-east-1 run report")
 	w.account.Deny = "ListSchedules"
 	w.want(exitCannotRun, "status", "scheduler:ListSchedules")
 }
@@ -218,9 +218,9 @@ func testIncompleteAdoptionIsReported(t *testing.T) {
 		w.account.Schedule(name, "rate(1 day)", name, "")
 		w.want(exitFailed, "scan --json "+name, `"state": "broken"`, wrapper)
 	}
-	w.want(exitOK, "status", "solotick scan unset", "solotick scan typo")
+	w.want(exitOK, "status", "solotick --region us-east-1 scan unset", "solotick --region us-east-1 scan typo")
 	w.account.Rule("nightly", "rate(1 day)", "report", `{"unlisted": true}`)
-	w.want(exitCannotRun, "pause report --reason test", "solotick scan report")
+	w.want(exitCannotRun, "pause report --reason test", "solotick --region us-east-1 scan report")
 }
 
 func TestScanListsOnlyScheduledAlias(t *testing.T) { inVirtualTime(t, testScanListsOnlyScheduledAlias) }

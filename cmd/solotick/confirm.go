@@ -17,13 +17,12 @@ import (
 // confirmTicks asks before a command that repeats work, or that may not process the selected ticks.
 // If it does not ask, it prints the same cautions as warnings.
 func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j health.Job, ticks []time.Time, f runFlags) error {
-	what := fmt.Sprintf("This runs %s for %s", j.Spec.Name, describeTicks(ticks, operator.Zone(j)))
+	what := describeRun(j, ticks)
 	var cautions []string
 	if f.force {
 		listed := dispatch.ListedFor(ctx, client, j, ticks)
-		effect, position := forcedEffect(j, listed.Resumes(), len(ticks), f)
-		what += effect + describeListed(listed, len(ticks))
-		cautions = slices.Concat(position, listedCautions(listed, operator.Zone(j)), t.earlierRerun(ctx, client, j, ticks, f))
+		what, cautions = forcedPrompt(j, listed, ticks, f)
+		cautions = append(cautions, t.earlierRerun(ctx, client, j, ticks, f)...)
 	}
 	readsTime := f.from != "" && !j.CatchesUp()
 	if readsTime {
@@ -41,6 +40,17 @@ func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j he
 		sentences = append(sentences, strings.ToUpper(text[:1])+text[1:])
 	}
 	return t.confirm(ctx, strings.Join(sentences, ". "), false)
+}
+
+func describeRun(j health.Job, ticks []time.Time) string {
+	return fmt.Sprintf("This runs %s for %s", j.Spec.Name, describeTicks(ticks, operator.Zone(j)))
+}
+
+// forcedPrompt describes a run with --force.
+func forcedPrompt(j health.Job, listed dispatch.Listed, ticks []time.Time, f runFlags) (what string, cautions []string) {
+	effect, cautions := forcedEffect(j, listed.Resumes(), len(ticks), f)
+	what = describeRun(j, ticks) + effect + describeListed(listed, len(ticks))
+	return what, append(cautions, listedCautions(listed, operator.Zone(j))...)
 }
 
 // forcedEffect completes the sentence "This runs JOB for TICKS". The resumes argument is true if one of
@@ -62,14 +72,21 @@ func forcedEffect(j health.Job, resumes bool, ticks int, f runFlags) (effect str
 	return effect, cautions
 }
 
-// describeListed returns a sentence with the unfinished work of a single tick, or "".
+// describeListed returns a sentence with the unfinished work of the ticks, or "". A range can have many
+// entries, so it gets only their labels.
 func describeListed(listed dispatch.Listed, ticks int) string {
-	if ticks > 1 || len(listed.Entries) == 0 {
-		return ""
-	}
-	var texts []string
+	var texts, labels []string
 	for _, e := range listed.Entries {
 		texts = append(texts, e.Text())
+		if !slices.Contains(labels, e.Label()) {
+			labels = append(labels, e.Label())
+		}
+	}
+	switch {
+	case len(texts) == 0:
+		return ""
+	case ticks > 1:
+		return ". Unfinished work in this range: " + strings.Join(labels, ", ")
 	}
 	return ". Unfinished work: " + strings.Join(texts, "; ")
 }

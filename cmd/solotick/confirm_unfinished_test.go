@@ -3,16 +3,28 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/solotick/solotick/internal/ops/dispatch"
 	"github.com/solotick/solotick/internal/repo/unfinished"
 )
 
-func TestPromptPresentsEveryKindOfEntry(t *testing.T) {
+func TestPromptsPresentEveryKindOfEntry(t *testing.T) {
 	for _, e := range unfinished.Examples(t) {
-		listed := dispatch.Listed{Entries: e.Report.Unfinished().Of(e.Entry.Last).Entries}
-		if got := describeListed(listed, 1); e.Entry.Text() == "" || !strings.Contains(got, e.Entry.Text()) {
-			t.Errorf("the prompt of run does not present the kind %q: %s", e.Entry.Kind, got)
+		want := func(prompt, got, text string) {
+			if text == "" || !strings.Contains(got, text) {
+				t.Errorf("the prompt of run %s does not present the kind %q: %s", prompt, e.Entry.Kind, got)
+			}
 		}
+		tick := []time.Time{e.Entry.Last}
+		listed := dispatch.ListedIn(e.Job, e.Report.Unfinished(), nil, tick)
+		forced, _ := forcedPrompt(e.Job, listed, tick, runFlags{})
+		want("--tick --force", forced, e.Entry.Text())
+		retry := &dispatch.Backfill{RunRequest: dispatch.RunRequest{Job: e.Job}, Ticks: tick}
+		want("--skipped", retryPrompt(retry, listed), e.Entry.Text())
+
+		ticks := []time.Time{e.Entry.Last.Add(-time.Hour), e.Entry.Last}
+		forced, _ = forcedPrompt(e.Job, dispatch.ListedIn(e.Job, e.Report.Unfinished(), nil, ticks), ticks, runFlags{})
+		want("--from --force", forced, "range: "+e.Entry.Label())
 	}
 }

@@ -184,10 +184,10 @@ func TestScanNamesWhatALongJobLacks(t *testing.T) { inVirtualTime(t, testScanNam
 func testScanNamesWhatALongJobLacks(t *testing.T) {
 	w := newNightlyReport(t)
 	f := w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin": "1h"}`)
-	w.want(exitFailed, "scan --json", "has no observer", "solotick install", "solotick:continue=true")
+	w.want(exitFailed, "scan --json", "has no observer", "solotick --region us-east-1 install", "solotick:continue=true")
 	w.account.Function(installation.Observer)
 	f["Tags"] = accounttest.Object{installation.ContinueTag: "yes"}
-	w.want(exitFailed, "scan --json", "too old", "solotick install", "solotick:continue=true")
+	w.want(exitFailed, "scan --json", "too old", "solotick --region us-east-1 install", "solotick:continue=true")
 	w.want(exitFailed, "why report --json", "too old", "solotick:continue=true")
 	w.want(exitFailed, "check report --json", "too old", "solotick:continue=true")
 

@@ -34,7 +34,7 @@ func testScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 	deploy(`{}`, "9", 1800)
 	w.wantCleanScan()
 	deploy(`{"workTime": "20m"}`, "9", 1800)
-	w.want(exitOK, "scan --json", `"state": "job"`, "old layer fails every tick", "old observer", "solotick install")
+	w.want(exitOK, "scan --json", `"state": "job"`, "old layer fails every tick", "old observer", "solotick --region us-east-1 install")
 
 	w.account.Layer = layer + "10"
 	w.account.Function(installation.Observer, continuingObserver, installation.AlertBusVariable+"=default")

@@ -61,7 +61,7 @@ func testCheckSendsTestAlert(t *testing.T) {
 
 	// An earlier observer ignores the request's field.
 	function.handle = func(ctx context.Context, _ json.RawMessage) error { return o.Handle(ctx, []byte(`{"other":{}}`)) }
-	w.want(exitFailed, "check --test-alert", "solotick install")
+	w.want(exitFailed, "check --test-alert", "solotick --region us-east-1 install")
 }
 
 func TestTestAlertUsesObserverOfStack(t *testing.T) {

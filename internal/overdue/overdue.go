@@ -10,6 +10,7 @@ package overdue
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/internal/schedule"
@@ -180,4 +181,13 @@ func (j Job) Fingerprint() string {
 		return Disabled
 	}
 	return j.Schedule + j.Due + " " + j.TimeZone
+}
+
+// ParseFingerprint returns the schedule of a stored [Job.Fingerprint]. Released observers store nothing
+// else about a schedule, so the format cannot change. The result is never due if the schedule is
+// disabled or invalid.
+func ParseFingerprint(fingerprint string) schedule.Schedule {
+	end := strings.LastIndexByte(fingerprint, ')') + 1 // the end of the expression
+	s, _ := schedule.Parse(fingerprint[:end], strings.TrimSpace(fingerprint[end:]))
+	return s
 }

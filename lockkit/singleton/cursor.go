@@ -14,7 +14,6 @@ import (
 
 	"github.com/solotick/solotick/internal/base/dynamojson"
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 )
 
@@ -43,13 +42,13 @@ func restartCommand(run *Run) string {
 		if itemloop.IsRetry(run.plan.RerunID) { // --force would repeat every item
 			mode = "--skipped"
 		}
-		return shell.Solotick{}.Command("run", run.plan.Spec.Name, "--tick", run.Tick.Format(time.RFC3339Nano), mode, "--restart")
+		return run.solotick.Command("run", run.plan.Spec.Name, "--tick", run.Tick.Format(time.RFC3339Nano), mode, "--restart")
 	}
 	words := []string{"progress", run.plan.Spec.Name, "--clear-cursor"}
 	if run.plan.Kind == plan.Partition && run.position() != run.plan.Parts.Inherited { // an inherited cursor is on the job's item
 		words = append(words, "--partition", strconv.Itoa(run.Partition))
 	}
-	return shell.Solotick{}.Command(words...)
+	return run.solotick.Command(words...)
 }
 
 func isZeroCursor[C any](next C) bool {

@@ -1,6 +1,7 @@
 package singleton
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // Publisher sends run events. The Bus type in package events/bus implements it.
@@ -51,7 +53,8 @@ type outbox struct {
 
 	began   time.Time // start of the current run
 	runID   string
-	started string // the last run ID whose start was published
+	started string       // the last run ID whose start was published
+	ignored wire.Ignored // see [outbox.noteIgnored]
 	unsent  []events.Detail
 	sending sync.WaitGroup // Publish calls running in the background
 	stops   []context.CancelCauseFunc
@@ -108,6 +111,9 @@ func (o *outbox) runEnded(r *Result) {
 		LogStream: o.logStream, Warning: r.Warning, Error: r.Error,
 		Partition: r.Partition, Partitions: r.Partitions, Final: r.Final, PartitionDone: r.PartitionDone,
 	}
+	if i := o.ignored; i.Exists() && i.Tick.Equal(cmp.Or(r.RunsTick, r.Tick)) {
+		d.Ignored = &events.IgnoredError{Error: i.Err, AfterCommit: i.AfterCommit}
+	}
 	if p := r.Paused; p != nil {
 		d.PausedBy = p.By
 		d.PausedWhy = p.Why
@@ -147,6 +153,13 @@ func (o *outbox) backlogEnded(r *Result) {
 	o.runID = newRunID(o.began)
 	o.runEnded(r)
 	o.runID = delivered
+}
+
+// noteIgnored adds a run's ignored error, which may be zero, to the event that ends the run.
+func (o *outbox) noteIgnored(i wire.Ignored) {
+	if o != nil {
+		o.ignored = i
+	}
 }
 
 // newRunID returns an ID that sorts by start time, so that the history lists a tick's attempts

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aws/aws-lambda-go/lambdacontext"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/lockkit"
@@ -121,7 +122,7 @@ func (inv *invocation) store() wire.Store {
 }
 
 // request identifies the Lambda invocation. It is zero outside Lambda.
-type request struct{ id, logStream, function string }
+type request struct{ id, logStream, function, region string }
 
 func requestFrom(ctx context.Context) request {
 	lc, ok := lambdacontext.FromContext(ctx)
@@ -129,8 +130,9 @@ func requestFrom(ctx context.Context) request {
 		return request{}
 	}
 	_, qualified, _ := strings.Cut(lc.InvokedFunctionArn, ":function:")
-	function, _, _ := strings.Cut(qualified, ":") // versions and aliases are the same function
-	return request{id: lc.AwsRequestID, logStream: lambdacontext.LogStreamName, function: cmp.Or(function, lambdacontext.FunctionName)}
+	function, _, _ := strings.Cut(qualified, ":")  // versions and aliases are the same function
+	invoked, _ := arn.Parse(lc.InvokedFunctionArn) // the Region is optional
+	return request{id: lc.AwsRequestID, region: invoked.Region, logStream: lambdacontext.LogStreamName, function: cmp.Or(function, lambdacontext.FunctionName)}
 }
 
 // label returns the holder label that operators see. If the process serves concurrent

@@ -12,7 +12,6 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -384,5 +383,5 @@ func progressCommand(run *Run, flags ...string) string {
 	if run.plan.Kind == plan.Rerun {
 		words = append(words, "--tick", run.Tick.Format(time.RFC3339Nano))
 	}
-	return shell.Solotick{}.Command(append(words, "--reason", "...")...)
+	return run.solotick.Command(append(words, "--reason", "...")...)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
@@ -72,6 +73,8 @@ type Run struct {
 	failedItem   atomic.Pointer[string] // the key of the item whose Handle has failed or is running
 	table        string
 	logger       *slog.Logger
+
+	solotick shell.Solotick // builds the commands in errors; a function does not know its stack
 }
 
 // position returns the cursor at which the handler's loop starts.

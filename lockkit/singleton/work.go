@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
@@ -117,6 +118,7 @@ func (w *worker) runPlan(ctx context.Context, p plan.Plan, invalid error) worked
 	for r.run.plan.Handler == plan.MainThenFinal && r.outcome == Completed {
 		r = w.callNext(ctx, r)
 	}
+	w.report.outbox.noteIgnored(r.remains.Ignored)
 	if u := r.remains.Undone; u.Exists() && r.outcome == Completed && p.Kind != plan.Partition {
 		res.Gap = new(Gap(p.Gap().Join(u.Gap())))
 	}
@@ -131,6 +133,7 @@ func (w *worker) begin(p plan.Plan) *Run {
 		Partition: partition, Partitions: partitions, Final: p.IsFinal(),
 		Attempt: p.Delivery.Attempt, RequestID: w.request.id,
 		lease: w.lease, plan: p, transactions: w.ext.beginHandler(p, w.stop), table: w.locks.Table(), logger: w.logger, store: w.store(),
+		solotick: shell.Solotick{Region: w.request.region},
 	}
 	if run.Cursor != "" {
 		run.CursorTick = p.Tick

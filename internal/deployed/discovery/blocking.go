@@ -107,7 +107,7 @@ func (j Job) Problem() string {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	if len(names) > 0 {
-		all = append(all, fmt.Sprintf("invalid value of %s: see `solotick scan %s`", strings.Join(names, " and "), f.Name))
+		all = append(all, fmt.Sprintf("invalid value of %s: see `%s`", strings.Join(names, " and "), f.Command("scan", f.Name)))
 	}
 	if _, err := f.settings(); errors.As(err, new(*trigger.TimeoutError)) {
 		all = append(all, err.Error())
@@ -154,7 +154,7 @@ func (j Job) triggerProblem() string {
 	neverLocks := j.Trigger.ARN == "" && j.Spec.After == ""
 	t, enabled := f.firstEnabled()
 	if neverLocks && f.Config.Native() && enabled {
-		return fmt.Sprintf("the input of %s is rejected by solotick.Start: see `solotick scan %s`", t.Name(), f.Name)
+		return fmt.Sprintf("the input of %s is rejected by solotick.Start: see `%s`", t.Name(), f.Command("scan", f.Name))
 	}
 	return ""
 }

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -174,7 +177,7 @@ func (j Job) Unverified(lock control.State) string {
 	if lock.Run != nil || lock.Prev != nil || !j.Function.MayIgnoreWrapper {
 		return ""
 	}
-	return fmt.Sprintf("the protection of %s is unverified: no run has acquired the lock yet, so the function may ignore the lock and pauses; see `solotick scan %s`", j.Name, j.Function.Name)
+	return fmt.Sprintf("the protection of %s is unverified: no run has acquired the lock yet, so the function may ignore the lock and pauses; see `%s`", j.Name, j.Function.Command("scan", j.Function.Name))
 }
 
 // Bypassing explains a job that [Jobs] no longer returns, given its last Name and its lock. It
@@ -228,7 +231,13 @@ func (j Job) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
 // Payload returns the event that the job's trigger would send for a tick.
 func (j Job) Payload(tick events.Tick) ([]byte, error) {
 	if j.Trigger.ARN == "" && j.Spec.After == "" {
-		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so solotick does not know which event to send: see `solotick scan %s`", j.Name, j.Function.Name)
+		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so solotick does not know which event to send: see `%s`", j.Name, j.Function.Command("scan", j.Function.Name))
 	}
 	return j.Function.Config.Payload(j.Trigger.Source, tick)
+}
+
+// Command returns a solotick command line for the function's Region.
+func (f *Function) Command(args ...string) string {
+	parsed, _ := arn.Parse(f.ARN) // without a Region, the command uses the operator's default
+	return shell.Solotick{Region: parsed.Region}.Command(args...)
 }

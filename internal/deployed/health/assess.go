@@ -46,6 +46,7 @@ type Report struct {
 	Missed        []MissedTicks
 	MissedPending bool
 	MissedUnread  error // set by a caller that cannot read the ledger or the closures
+	HistoryUnread error // see [Report.WithoutCompletions]
 	// Closures is set by [Report.WithClosures]. Closed is the closure without which the job would be
 	// failing or overdue, or nil.
 	Closures Closures

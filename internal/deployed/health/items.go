@@ -3,7 +3,6 @@ package health
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -62,6 +61,10 @@ func NewSkips(s control.State, reported int, through time.Time) Skips {
 		reported = 0
 	}
 	unreported := total - reported
+	rerunDone := s.Rerun != nil && s.Rerun.Done && !s.Rerun.Tick.Before(through)
+	if rerunDone && len(settled) == 0 && unreported <= events.MaxSkipped { // the rerun has handled every new item
+		return Skips{Total: total}
+	}
 	listed := min(unreported, len(settled))
 	return Skips{Total: total, New: unreported, Items: settled[len(settled)-listed:]}
 }
@@ -135,8 +138,8 @@ func RetryFlags(tick time.Time) []string {
 	return []string{"--tick", tick.UTC().Format(time.RFC3339Nano), "--skipped"}
 }
 
-// failedIn reports whether the latest run belongs to the tick, and failed or died. A run that
-// yielded has not failed.
+// failedIn reports whether the latest run belongs to the tick, and failed, ran out of time or died.
+// Only failedAt can tell whether an item is the cause.
 func failedIn(s control.State, tick, now time.Time) bool {
 	r := LastRun(s)
 	switch outcome := singleton.Outcome(r.Outcome); {
@@ -144,8 +147,6 @@ func failedIn(s control.State, tick, now time.Time) bool {
 		return false
 	case s.Held():
 		return Holder(s, now) == phase.Dead
-	case outcome == singleton.OutOfTime:
-		return strings.Contains(r.Err, `item "`)
 	default:
 		return outcome.Err() || outcome == Released
 	}

@@ -7,14 +7,15 @@ type Level int
 
 // The levels, worst first.
 const (
-	Blocked    Level = iota + 1 // the job cannot run until an operator corrects it
-	Overdue                     // see [Report.Overdue]
-	Failing                     // see [Report.Failure]
-	Disabled                    // the trigger was turned off outside a deployment
-	Missed                      // see [Report.Missed]; a pause or a skip policy does not count
-	Incomplete                  // a completed tick skipped items, left work or ignored an error
-	Retrying                    // an attempt has failed, and the observer retries it
-	Stopped                     // an operator has stopped the unfinished tick
+	Unknown    Level = iota // the job has no completed tick, and its history cannot show why; see [Report.WithoutCompletions]
+	Blocked                 // the job cannot run until an operator corrects it
+	Overdue                 // see [Report.Overdue]
+	Failing                 // see [Report.Failure]
+	Disabled                // the trigger was turned off outside a deployment
+	Missed                  // see [Report.Missed]; a pause or a skip policy does not count
+	Incomplete              // a completed tick skipped items, left work or ignored an error
+	Retrying                // an attempt has failed, and the observer retries it
+	Stopped                 // an operator has stopped the unfinished tick
 	Paused
 	Off // the job was deployed without an enabled trigger
 	Healthy
@@ -69,6 +70,8 @@ func (r Report) Level() Level {
 		return list[0].Level
 	}
 	switch {
+	case r.HistoryUnread != nil:
+		return Unknown
 	case !r.NextAttempt.IsZero():
 		return Retrying
 	case r.Phase == phase.Stopped:

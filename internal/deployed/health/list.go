@@ -16,11 +16,14 @@ type List struct {
 	// Entries starts with those that affect the job's health. Then they are ordered by kind, and
 	// newest first.
 	Entries []Entry
-	// Incomplete reports that the job may have more unfinished work, because a limit was reached or a
-	// record could not be read.
+	// Incomplete reports that the job may have more unfinished work, because a limit was reached, or a
+	// record is missing or could not be read.
 	Incomplete bool
 	// Dropped reports that a limit has removed evidence, so only the history still shows that work.
 	Dropped bool
+	// Uncopied reports that the observer has no copy of a listed gap or ignored error. The lock item keeps
+	// only the newest of each, so only the history still shows any earlier ones.
+	Uncopied bool
 
 	omitted []Entry
 }
@@ -92,9 +95,34 @@ func (r Report) Unfinished() List {
 		entries[i] = r.withCircumstances(e)
 	}
 	dropped := r.ledger.dropped(r.at) || skipsDisplaced(r.Lock, entries)
-	list := bounded(entries, r.MissedUnread != nil || dropped)
+	uncopied := slices.ContainsFunc(entries, r.lacksCopy)
+	unread := r.MissedUnread != nil || r.HistoryUnread != nil
+	list := bounded(entries, unread || dropped || uncopied)
 	list.Dropped = dropped
+	list.Uncopied = uncopied
 	return list
+}
+
+// lacksCopy reports whether an observer monitors the job, but has not copied an entry from the lock item to
+// the ledger. Observers of earlier releases make no copies.
+func (r Report) lacksCopy(e Entry) bool {
+	if r.watched.Rhythm == "" {
+		return false
+	}
+	switch e.Kind {
+	case KindIgnoredError:
+		onLock := r.Lock.Ignored != nil && e.Includes(r.Lock.Ignored.Tick)
+		copied := slices.ContainsFunc(r.ledger.Ignored, func(stored storedError) bool { return stored.Tick == e.Last.UnixMilli() })
+		return onLock && !copied && r.at.Sub(e.At) < ignoredLifetime
+	case KindGap:
+		gap, found := gapOf(r.Lock)
+		onLock := found && e.Last.Equal(gap.To)
+		copied := slices.ContainsFunc(r.ledger.Gaps, func(stored storedGap) bool { return stored.overlaps(gap) })
+		keptAsTicks := r.TracksMissed() && gap.To.Before(r.Lock.Tick) // see [ledger.recordGap]
+		return onLock && !copied && !keptAsTicks && r.at.Sub(gap.To) < MissedRetention
+	default:
+		return false
+	}
 }
 
 // withCircumstances applies the rules that are the same for every kind of entry.

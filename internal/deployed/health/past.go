@@ -51,10 +51,15 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 	return r
 }
 
-// ignoredIn returns the error that did not keep a run from finishing its work. The events of all
-// releases report an ignored error of a loop only in these warnings.
+// ignoredIn returns the error that did not keep a run from finishing its work.
 func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
 	i := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
+	if run.Ignored != nil {
+		i.Err = run.Ignored.Error
+		i.AfterCommit = run.Ignored.AfterCommit
+		return i, true
+	}
+	// Earlier releases lack that field, and their observers drop it from the history.
 	if _, text, found := strings.Cut(run.Warning, "the handler returned success, but its loop had failed: "); found {
 		i.Err = text
 		return i, true
@@ -96,6 +101,15 @@ func (r Report) WithCompletions(entries []history.Entry) Report {
 		r.Done = later(r.Done, cmp.Or(run.RunsTick, run.Tick, run.Began))
 	}
 	return r.overdueAfter(r.watched.Since)
+}
+
+// WithoutCompletions replaces [Report.WithCompletions] if the history cannot be read. A job that has never
+// completed a tick then looks like one whose lock item was deleted, so it is [Unknown] instead of overdue.
+func (r Report) WithoutCompletions(err error) Report {
+	r.HistoryUnread = err
+	r.Overdue = time.Time{}
+	r.Cause = ""
+	return r
 }
 
 // overdueAfter decides again whether the job is overdue, ignoring the ticks up to a time.

@@ -1,9 +1,9 @@
 package health
 
 import (
-	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/schedule"
 )
 
@@ -22,9 +22,7 @@ type timetable struct {
 // timetableOf returns the timetable for the fingerprint of a schedule. It is never due if the schedule
 // is disabled or invalid.
 func timetableOf(fingerprint string, rule bool) *timetable {
-	end := strings.LastIndexByte(fingerprint, ')') + 1
-	expression, zone := fingerprint[:end], strings.TrimSpace(fingerprint[end:])
-	s, _ := schedule.Parse(expression, zone)
+	s := overdue.ParseFingerprint(fingerprint)
 	t := &timetable{Schedule: s, fingerprint: fingerprint, rule: rule}
 	t.every, _ = s.Every()
 	if rule && t.every == time.Minute { // the rule fires once in each minute, so it has no phase

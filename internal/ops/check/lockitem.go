@@ -25,7 +25,7 @@ func lockProblems(ctx context.Context, db *dynamodb.Client, f *discovery.Functio
 		lock, err := control.New(locks).Look(ctx, j.Spec.Name)
 		if _, invalid := errors.AsType[*lockkit.NotALockError](err); invalid {
 			problem := catalog.FromTable(j.Spec.Name).WithLockError(err).Problem
-			all = append(all, discovery.Problem{Code: "lock", Text: problem + "; see `solotick why " + j.Name + "`"})
+			all = append(all, discovery.Problem{Code: "lock", Text: problem + "; see `" + f.Command("why", j.Name) + "`"})
 		} else if err != nil {
 			unreadable.Store(true)
 		}

@@ -49,7 +49,7 @@ func observerProblems(ctx context.Context, cfg aws.Config, f *discovery.Function
 	if !continued && !f.Go {
 		return nil
 	}
-	const upgrade = ": run `solotick install`"
+	upgrade := ": run `" + f.Command("install") + "`"
 	switch o := observer(); {
 	case o.err != nil:
 		all = append(all, discovery.Problem{Code: "observer", Warning: true, Text: "cannot verify the function " + installation.Observer + ": " + causeOf(o.err)})

@@ -19,9 +19,9 @@ func oldLimitProblems(f *discovery.Function, current string, observer func() obs
 	text := "its settings need more than 15 minutes, so "
 	switch installed := observer().longSettings; {
 	case !installed && f.Go:
-		text += "an old observer reports the job as failing: run `solotick install`"
+		text += "an old observer reports the job as failing: run `" + f.Command("install") + "`"
 	case !installed:
-		text += "an old layer fails every tick, and an old observer reports the job as failing: run `solotick install`, then redeploy the function with the new layer"
+		text += "an old layer fails every tick, and an old observer reports the job as failing: run `" + f.Command("install") + "`, then redeploy the function with the new layer"
 	case !f.Go && isOlderLayer(f.Layer, current):
 		text += "an old layer fails every tick: redeploy it with " + current
 	default:

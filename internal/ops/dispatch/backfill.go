@@ -33,8 +33,6 @@ type Backfill struct {
 	Unfinished *control.Rerun
 	// Skipped holds the items of a backfill from [PlanRetry].
 	Skipped []events.SkippedItem
-	// Partial reports that the tick of such a backfill lacks more work than those items.
-	Partial bool
 
 	client  *operator.Client
 	isRange bool

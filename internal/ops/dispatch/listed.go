@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 )
@@ -26,16 +27,21 @@ type Listed struct {
 // ListedFor looks up ascending ticks in the job's list of unfinished work. It finds nothing if
 // the job cannot be read, because the run reports that error.
 func ListedFor(ctx context.Context, c *operator.Client, j health.Job, ticks []time.Time) Listed {
-	l := Listed{job: j, ticks: ticks}
 	r, err := c.Report(ctx, j)
 	if err != nil {
-		return l
+		return Listed{}
 	}
 	if len(ticks) == 1 {
 		r = c.WithRunsOf(ctx, j, r, ticks[0])
 	}
-	l.Entries = slices.DeleteFunc(r.Unfinished().All(), func(e health.Entry) bool { return !includesAny(j, e, ticks) })
 	closures, _ := c.Closures(ctx, j) // the report has none if nothing is listed
+	return ListedIn(j, r.Unfinished(), closures, ticks)
+}
+
+// ListedIn looks up ascending ticks in a job's list and closures.
+func ListedIn(j health.Job, list health.List, closures health.Closures, ticks []time.Time) Listed {
+	l := Listed{job: j, ticks: ticks}
+	l.Entries = slices.DeleteFunc(list.All(), func(e health.Entry) bool { return !includesAny(j, e, ticks) })
 	anyMissed := slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return e.Kind == health.KindMissed })
 	for _, tick := range ticks {
 		if slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return includesAny(j, e, []time.Time{tick}) }) {
@@ -60,6 +66,24 @@ func (l Listed) Resumes() bool {
 	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool {
 		endsAtTick := slices.ContainsFunc(l.ticks, func(due time.Time) bool { return sameTick(l.job, due, e.Last) })
 		return endsAtTick && e.Kind == health.KindWorkLeft && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
+	})
+}
+
+// LacksPages reports whether a completed tick may lack pages of its main handler's loop. A retry of its
+// skipped items does not run those pages.
+func (l Listed) LacksPages() bool {
+	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool {
+		switch e.Kind {
+		case health.KindSkippedItems, health.KindUnfinished: // a completed tick is unfinished only if a rerun failed
+			return false
+		case health.KindIgnoredError:
+			return !e.Ignored.AfterCommit
+		case health.KindWorkLeft:
+			loopFinished := itemloop.IsFinished(e.Undone.Cursor) && e.Undone.Partition == nil
+			return !loopFinished && !e.Undone.Final
+		default:
+			return true
+		}
 	})
 }
 

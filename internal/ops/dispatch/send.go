@@ -27,7 +27,7 @@ import (
 // Send is like [Run] but takes an arbitrary payload.
 func Send(ctx context.Context, c *operator.Client, j health.Job, input []byte, by string) (Invocation, error) {
 	if a := j.Found; a != nil {
-		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because the function acquires the lock only for events from its triggers: use `solotick run`", a.Name)
+		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because the function acquires the lock only for events from its triggers: use `%s`", a.Name, c.AWS.Solotick("run", a.Name))
 	}
 	return runManually(ctx, c, j, invocation.TickOf(input), by, "", func() (Invocation, error) { return send(ctx, c, j, input) })
 }
@@ -134,7 +134,7 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 			after, _ := c.Look(ctx, j.Spec.Name)
 			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
 			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
-				out.ran = &Ran{Outcome: invocation.NoOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
+				out.ran = &Ran{Outcome: invocation.NoOutcome, Error: "the handler ran without taking the lock: see `" + c.AWS.Solotick("scan", a.Function.Name) + "`"}
 			}
 		}
 		return out, err

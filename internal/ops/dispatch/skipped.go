@@ -48,26 +48,10 @@ func PlanRetry(ctx context.Context, c *operator.Client, r RunRequest, tick time.
 		return nil, fmt.Errorf("--skipped cannot be added to the rerun of --resume %s, which started without it", show.Quote(resume))
 	}
 	b.Skipped, b.unrecorded = b.recordedSkips(ctx, s)
-	b.Partial = lacksPages(s, tick)
 	if len(b.Skipped) == 0 && !operator.SelectsRerun(s, tick) && b.finished(s, tick, tick) == "" {
 		return nil, b.noSkips()
 	}
 	return b, nil
-}
-
-// lacksPages reports whether a tick completed before the main handler's loop had finished.
-func lacksPages(s control.State, tick time.Time) bool {
-	for _, u := range s.Undone {
-		if u.Tick.Equal(tick) { // the gap may only repeat this entry
-			finished := itemloop.IsFinished(u.Cursor) && u.Partition == nil
-			return !finished && !u.Final
-		}
-	}
-	g := s.Gap
-	if g == nil || g.From.IsZero() {
-		return false
-	}
-	return tick.Sub(g.From) >= time.Second && !tick.After(g.To) // a gap is rounded to seconds
 }
 
 // Retries reports whether the backfill handles only skipped items.

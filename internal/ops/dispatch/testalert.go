@@ -40,7 +40,7 @@ func SendTestAlert(ctx context.Context, c *operator.Client, j health.Job) error 
 		failure.ErrorMessage = string(out.Payload)
 	}
 	if strings.HasPrefix(failure.ErrorMessage, "observer: ") { // an earlier release takes the request for an invalid event
-		failure.ErrorMessage = observer + " does not support test alerts: upgrade it with `solotick install`, or deploy the stack again"
+		failure.ErrorMessage = observer + " does not support test alerts: upgrade it with `" + c.AWS.Solotick("install") + "`, or deploy the stack again"
 	}
 	return fmt.Errorf("%w: %s", ErrTestAlert, failure.ErrorMessage)
 }

@@ -2,7 +2,6 @@ package install
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/shell"
 )
 
 var observerKey = regexp.MustCompile(keyPrefix + `observer-[0-9a-f]+\.zip`)
@@ -29,8 +29,9 @@ func (a *Account) Installed(ctx context.Context) (Installed, error) {
 	if err != nil {
 		return Installed{}, err
 	}
+	install := shell.Solotick{Region: a.region}.Command("install")
 	if s.outputs[installation.LayerOutput] == "" {
-		return Installed{}, fmt.Errorf("%w in %s: run `solotick install`, or check --region and --profile", ErrNotInstalled, a)
+		return Installed{}, fmt.Errorf("%w in %s: run `%s`, or check --region and --profile", ErrNotInstalled, a, install)
 	}
 	template, err := a.stacks.GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: &s.id})
 	if err != nil {
@@ -38,7 +39,7 @@ func (a *Account) Installed(ctx context.Context) (Installed, error) {
 	}
 	key := observerKey.FindString(aws.ToString(template.TemplateBody))
 	if key == "" {
-		return Installed{}, errors.New("the installed template does not name the observer's code: run `solotick install`")
+		return Installed{}, fmt.Errorf("the installed template does not name the observer's code: run `%s`", install)
 	}
 	return Installed{
 		Version: s.version(), Layer: s.outputs[installation.LayerOutput], Policy: s.outputs[installation.PolicyOutput],

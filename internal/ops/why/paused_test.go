@@ -27,3 +27,18 @@ func TestTickDroppedByPauseHasNoCauseToFix(t *testing.T) {
 		}
 	}
 }
+
+// An adopted function fails a tick during a pause, so its event can also be a dead letter.
+func TestPauseExplainsDeadLetter(t *testing.T) {
+	run := events.RunEnded{Header: events.Header{Tick: tick2AM, At: tick2AM, RequestID: "1"}, Outcome: "paused", PausedBy: "ana"}
+	for request, want := range map[string]why.Reason{"1": why.Paused, "2": why.DeadLetter} {
+		f := why.Facts{Runs: []events.Detail{run}, Letter: &why.Letter{Tick: tick2AM, Attempts: 1, RequestID: request}}
+		f.Spec.Name = "report"
+		f.Tick = tick2AM
+		f.Now = tick2AM.Add(time.Hour)
+		f.FormatCommand = shell.Solotick{}.Command
+		if d := why.Decide(f); d.Reason != want {
+			t.Errorf("request %s: got %s, want %s: %s", request, d.Reason, want, d.Text)
+		}
+	}
+}

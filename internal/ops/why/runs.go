@@ -231,6 +231,10 @@ func deadLetter(f *Facts) *finding {
 	if l == nil {
 		return nil
 	}
+	run, ended := f.mostRelevantRun().(events.RunEnded)
+	if ended && run.Outcome == string(singleton.Paused) && run.RequestID == l.RequestID {
+		return nil // an adopted function fails its ticks during a pause, and the pause is the reason
+	}
 	found := &finding{reason: DeadLetter, next: runAfterError(f, l.Error)}
 	how := fmt.Sprintf("failed all %d attempts", l.Attempts)
 	last := f.State.Prev

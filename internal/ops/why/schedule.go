@@ -124,6 +124,12 @@ func unreadable(f *Facts) *finding {
 	if len(f.ReadErrors) == 0 || f.superseded() {
 		return nil
 	}
+	if f.Health.HistoryUnread != nil { // the lock item may have been deleted
+		return &finding{
+			reason: Unknown, text: fmt.Sprintf("%s has no run on the lock item, and its other records could not be read.", f.name()),
+			next: f.runTick().introduce("Fix the read errors below and retry. Run the tick only if the function's log shows no run of it:"),
+		}
+	}
 	return &finding{
 		reason: Unknown, text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.name()),
 		next: f.runTick().introduce("Fix the read errors below and retry, or run the tick:"),

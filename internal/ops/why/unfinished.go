@@ -151,12 +151,18 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 			}
 		}
 	}
-	if err := f.Health.MissedUnread; err != nil {
-		notes = append(notes, "Missed ticks are unknown: "+err.Error())
-	} else if f.shown.Dropped {
+	switch {
+	case f.Health.MissedUnread != nil:
+		notes = append(notes, "Missed ticks are unknown: "+f.Health.MissedUnread.Error())
+	case f.Health.HistoryUnread != nil:
+		notes = append(notes, "Missed ticks are unknown: the lock item has no completed tick and may have been deleted, and the history could not be read.")
+	case f.shown.Uncopied:
+		notes = append(notes, fmt.Sprintf("This list may be incomplete: the lock item keeps only the newest gap and ignored error, and the observer has made no copy, "+
+			"as if it were from an earlier release. To find earlier ones, run `%s`.", f.command("history").line))
+	case f.shown.Dropped:
 		notes = append(notes, fmt.Sprintf("This list is incomplete, because older entries exceeded a limit. Find their ticks with `%s`, and then run `%s` for each.",
 			f.command("history").line, f.command("why", "--at", "TIME").line))
-	} else if f.shown.Incomplete {
+	case f.shown.Incomplete:
 		notes = append(notes, "The job has more unfinished work than this list shows. Run this command again after you have done the steps.")
 	}
 	return notes

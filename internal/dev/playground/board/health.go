@@ -66,7 +66,7 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 	}
 	j.Problem = cmp.Or(r.Cause, r.Failure)
 	j.shown = r
-	j.unfinished = r.Unfinished().Entries
+	j.unfinished = r.Unfinished().All()
 }
 
 // report returns the state that assess last stored for a job. The mutex must be held.

@@ -97,9 +97,15 @@ func (b *Board) recentTicks(j *Job) []Tick {
 	return ticks
 }
 
-// withLockState adds what the lock item knows about a tick to the outcome of the tick's last run.
+// withLockState adds what the lock item and the list of unfinished work know about a tick
+// to the outcome of the tick's last run.
 func (j *Job) withLockState(t Tick) Tick {
-	listed := slices.IndexFunc(j.unfinished, func(e health.Entry) bool { return e.Includes(time.UnixMilli(t.Time)) })
+	tick := time.UnixMilli(t.Time)
+	listed := slices.IndexFunc(j.unfinished, func(e health.Entry) bool { return e.Includes(tick) })
+	gap := slices.IndexFunc(j.unfinished, func(e health.Entry) bool {
+		return e.Includes(tick) && (e.Kind == health.KindGap || e.Kind == health.KindWorkLeft)
+	})
+	closure, closed := j.shown.Closures.Of(tick)
 	switch {
 	case t.Simulated: // simulated dates use another lock
 	case t.forced && t.Badge.Kind == "done":
@@ -113,12 +119,15 @@ func (j *Job) withLockState(t Tick) Tick {
 			t.Why = j.Problem
 		}
 	case t.forced, t.Time > j.Done:
-	case listed >= 0 && j.unfinished[listed].Kind == health.KindGap:
+	case gap >= 0:
 		t.Badge = Badge{Kind: "other", Symbol: "!", Text: "gap"}
-		t.Why = j.unfinished[listed].Text() + "."
-	case ms(j.gap.From) < t.Time && t.Time <= ms(j.gap.To):
+		t.Why = j.unfinished[gap].Text() + "."
+	case t.Time > 0 && t.Time <= j.firstStart:
 		t.Badge = Badge{Kind: "other", Symbol: "!", Text: "gap"}
 		t.Why = "No run covers this tick."
+	case closed && listed < 0:
+		t.Badge = Badge{Kind: "other", Symbol: "=", Text: "closed"}
+		t.Why = "Closed by " + closure.By + ": " + closure.Reason
 	case t.Time == j.Done:
 		t.Badge = badgeOf(string(singleton.Completed))
 		t.Why = ""

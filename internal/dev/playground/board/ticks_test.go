@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -94,4 +97,22 @@ func TestUnfinishedTickHasTheStateThatAlertsReport(t *testing.T) {
 			t.Errorf("%s: status %q, problem %q", status, j.Chain.Status, j.Problem)
 		}
 	}
+}
+
+func TestClosedGapIsNeitherGapNorCovered(t *testing.T) {
+	s := newFixture()
+	s.at = january(20)
+	s.runDay(4, false, "failed")
+	closed := records.Evidence{Closures: health.Closures{{First: january(4), Last: january(4), At: january(8)}}}
+	s.SetMonitoring(Monitoring{Job: catalog.FromTable("job"), Evidence: closed})
+	s.SetLock(control.State{Job: "job", Token: 1, Tick: january(7), Gap: &control.Gap{From: january(3), To: january(4)}})
+	s.wantTicks(t, "7 done", "4 closed")
+}
+
+func TestTickBeforeFirstIntervalIsNotCovered(t *testing.T) {
+	s := newFixture()
+	s.at = january(20)
+	s.runDay(4, false, "failed")
+	s.SetLock(control.State{Job: "job", Token: 1, Tick: january(7), Gap: &control.Gap{To: january(4)}})
+	s.wantTicks(t, "7 done", "4 gap")
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/dev/logline"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -66,7 +65,7 @@ type Job struct {
 	removed    bool
 	commits    int    // highest transaction count of any run
 	ticks      []Tick // the outcome of each recent tick's last run, in the order of those runs
-	gap        control.Gap
+	firstStart int64  // where an operator has started the job; earlier time is not unfinished work, but no run covers it
 }
 
 // Holder describes the holder of a lock.
