@@ -2,19 +2,15 @@ package canary
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"time"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
-	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/sample"
 	"github.com/solotick/solotick/internal/ops/check"
+	"github.com/solotick/solotick/internal/ops/invocation"
 )
 
 const (
@@ -200,24 +196,21 @@ func (r *run) warmingUp(ctx context.Context, try func() error) error {
 func (c *Canary) invoke(ctx context.Context, function string, payload []byte, out any) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), invokeTimeout)
 	defer cancel()
-	in := &lambda.InvokeInput{FunctionName: &function, Payload: payload}
-	if function != installation.Observer { // the observer's log has lines about the user's jobs
-		in.LogType = types.LogTypeTail
+	call := invocation.CallWithLog
+	if function == installation.Observer { // its log has lines about the user's jobs
+		call = invocation.Call
 	}
-	response, err := c.functions.Invoke(ctx, in)
+	response, err := call(ctx, c.functions, function, payload)
 	if err != nil {
 		return err
 	}
-	if response.FunctionError == nil {
-		if json.Unmarshal(response.Payload, out) != nil {
-			return &failure{"the function's response is invalid", string(response.Payload)}
-		}
-		return nil
+	if response.Failed != "" {
+		return &failure{"the function failed" + quoteCode(response.Report().Type), string(response.Payload) + "\n" + string(response.Log)}
 	}
-	var e struct{ ErrorType string }
-	_ = json.Unmarshal(response.Payload, &e) // the type is optional
-	tail, _ := base64.StdEncoding.DecodeString(aws.ToString(response.LogResult))
-	return &failure{"the function failed" + quoteCode(e.ErrorType), string(response.Payload) + "\n" + string(tail)}
+	if json.Unmarshal(response.Payload, out) != nil {
+		return &failure{"the function's response is invalid", string(response.Payload)}
+	}
+	return nil
 }
 
 // send invokes a job with the event that its trigger sends for a tick.

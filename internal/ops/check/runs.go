@@ -3,20 +3,18 @@ package check
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
-	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -75,18 +73,16 @@ func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, job.MaxTimeout)+time.Minute)
 	defer cancel()
-	out, err := s.AWS.Lambda.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
+	out, err := invocation.Call(ctx, s.AWS.Lambda, j.Function, input)
 	const expected = "a result for a completed tick"
-	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
+	if invocation.LacksConcurrency(err) {
 		return noRun(broken(expected, "throttling: reserved concurrency is exhausted or 0"))
 	}
 	if err != nil {
 		return noRun(requestFailed(err, "lambda:InvokeFunction"))
 	}
-	if out.FunctionError != nil {
-		var response struct{ ErrorMessage string }
-		_ = json.Unmarshal(out.Payload, &response) // the message is optional
-		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", *out.FunctionError, response.ErrorMessage)))
+	if out.Failed != "" {
+		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", out.Failed, out.Report().Message)))
 	}
 	var r testRun
 	if err := json.Unmarshal(out.Payload, &r.result); err != nil || r.result.Outcome == "" {

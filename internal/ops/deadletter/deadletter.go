@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/invocation"
@@ -43,24 +44,21 @@ type Queue struct {
 // Read reads a job's dead-letter queues without deleting messages. SQS hides received
 // messages, so they are made visible again afterward.
 func Read(ctx context.Context, c connect.Connection, j health.Job) []Queue {
-	queues := make([]Queue, 2)
-	var wait sync.WaitGroup
-	for i, queue := range []struct {
+	type source struct {
 		url    string
 		decode func(types.Message) why.Letter
-	}{{j.Failed, failedLetter}, {j.Undelivered, undeliveredLetter}} {
-		if queue.url == "" {
-			continue
-		}
-		wait.Go(func() {
-			q := Queue{PurgeCommand: c.Command("sqs", "purge-queue", "--queue-url", queue.url)}
-			more, err := readQueue(ctx, c, queue.url, func(m types.Message) { q.Letters = append(q.Letters, queue.decode(m)) })
-			q.More, q.Err = more, c.Explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+queue.url)
-			queues[i] = q
-		})
 	}
-	wait.Wait()
-	return queues
+	sources := []source{{url: j.Failed, decode: failedLetter}, {url: j.Undelivered, decode: undeliveredLetter}}
+	return wait.Each(sources, len(sources), func(_ int, s source) Queue {
+		if s.url == "" {
+			return Queue{}
+		}
+		q := Queue{PurgeCommand: c.Command("sqs", "purge-queue", "--queue-url", s.url)}
+		more, err := readQueue(ctx, c, s.url, func(m types.Message) { q.Letters = append(q.Letters, s.decode(m)) })
+		q.More = more
+		q.Err = c.Explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+s.url)
+		return q
+	})
 }
 
 // readQueue calls the visit function for one message at a time, then makes the messages visible
@@ -94,13 +92,14 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 	}
 	found, err := receive()
 	if err == nil && found {
-		err = parallel(readers, func() error {
+		errs := wait.Each(make([]struct{}, readers), readers, func(int, struct{}) error {
 			for {
 				if found, err := receive(); err != nil || !found {
 					return err
 				}
 			}
 		})
+		err = cmp.Or(errs...)
 	}
 	restoreVisibility(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
 	if err != nil && reading.Err() != nil && ctx.Err() == nil && len(receipts) > 0 {
@@ -109,40 +108,19 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 	return more, err
 }
 
-// parallel runs a function in n goroutines and returns one of the errors, if any.
-func parallel(n int, do func() error) error {
-	errs := make(chan error, n)
-	for range n {
-		go func() { errs <- do() }()
-	}
-	var err error
-	for range n {
-		err = cmp.Or(<-errs, err)
-	}
-	return err
-}
-
 // restoreVisibility makes messages visible again. If it fails, they reappear after the visibility
 // timeout.
 func restoreVisibility(ctx context.Context, client *sqs.Client, url string, receipts []*string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	batches := make(chan []*string, len(receipts)/batchSize+1)
-	for batch := range slices.Chunk(receipts, batchSize) {
-		batches <- batch
-	}
-	close(batches)
-	_ = parallel(min(readers, len(batches)), func() error {
-		for batch := range batches {
-			in := &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: &url}
-			for i, receipt := range batch {
-				in.Entries = append(in.Entries, types.ChangeMessageVisibilityBatchRequestEntry{Id: aws.String(strconv.Itoa(i)), ReceiptHandle: receipt})
-			}
-			if _, err := client.ChangeMessageVisibilityBatch(ctx, in); err != nil {
-				return err
-			}
+	batches := slices.Collect(slices.Chunk(receipts, batchSize))
+	wait.Each(batches, readers, func(_ int, batch []*string) error {
+		in := &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: &url}
+		for i, receipt := range batch {
+			in.Entries = append(in.Entries, types.ChangeMessageVisibilityBatchRequestEntry{Id: aws.String(strconv.Itoa(i)), ReceiptHandle: receipt})
 		}
-		return nil
+		_, err := client.ChangeMessageVisibilityBatch(ctx, in)
+		return err
 	})
 }
 

@@ -88,7 +88,7 @@ func dueTick(ctx context.Context, c *operator.Client, j health.Job) (DueTick, er
 	r, watched := c.AssessAlone(ctx, j, lock, &due, now)
 	tick := due.At(time.Time{}, now).Tick
 	first := tick // the earliest time that the trigger can give this tick
-	if _, rate := due.Schedule.Every(); rate && isRule(j) && !tick.IsZero() {
+	if _, rate := due.Schedule.Every(); rate && j.HasRule() && !tick.IsZero() {
 		first = tick.Add(-withinMinute)
 	}
 	completed := !tick.IsZero() && !r.Done.Before(first)
@@ -237,7 +237,7 @@ const retryGap = 3 * time.Minute
 func (d DueTick) withEvent(now time.Time) DueTick {
 	j, age := d.job, now.Sub(d.Tick)
 	d.event = events.Tick{Time: d.Tick, Source: events.KindManual}
-	if isRule(j) {
+	if j.HasRule() {
 		retried := j.Spec
 		retried.Retries = job.MaxRetries // the Spec of a long job has none
 		d.event.Source, d.delay = events.KindRule, min(overdue.Takes(retried, 0)-age, retryGap)
@@ -298,9 +298,4 @@ func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTi
 		return DueTick{}
 	})
 	return slices.DeleteFunc(left, func(d DueTick) bool { return d.Job == "" })
-}
-
-// isRule reports whether an EventBridge rule triggers an adopted job.
-func isRule(j health.Job) bool {
-	return j.Found != nil && j.Trigger.ARN != "" && !j.Trigger.Scheduler()
 }

@@ -44,11 +44,8 @@ func (r Ran) Done() bool { return r.Outcome == string(singleton.Completed) }
 
 // Invocation is the response to a function invocation.
 type Invocation struct {
-	Payload   []byte // the return value, or Lambda's error document
-	Failed    string // Lambda's FunctionError; empty on success
-	Log       []byte // the last 4 KB of the log
-	RequestID string
-	Warning   string // a nonfatal error, such as a failure to publish an event
+	invocation.Response
+	Warning string // a nonfatal error, such as a failure to publish an event
 
 	ran *Ran // the result, if the payload does not contain it
 }
@@ -59,11 +56,7 @@ func (a Invocation) result() Ran {
 		return *a.ran
 	}
 	if a.Failed != "" {
-		var body struct{ ErrorMessage string }
-		if json.Unmarshal(a.Payload, &body) != nil || body.ErrorMessage == "" {
-			body.ErrorMessage = a.Failed
-		}
-		outcome, cause := invocation.OutcomeOf(body.ErrorMessage)
+		outcome, cause := invocation.OutcomeOf(cmp.Or(a.Report().Message, a.Failed))
 		return Ran{Outcome: outcome, Error: cause}
 	}
 	var body struct {
@@ -130,7 +123,7 @@ func (r Ran) Text(zone *time.Location) string {
 func adoptedResult(lock string, tick time.Time, out Invocation, after control.State) Ran {
 	ran := out.result()
 	if out.Failed != "" && ran.Outcome == invocation.NoOutcome {
-		ran = ran.withException(out.Payload)
+		ran = ran.withException(out.Response)
 	}
 	last := cmp.Or(after.Prev, &control.Record{})
 	recorded := out.RequestID != "" && last.RequestID == out.RequestID && !last.Ended.IsZero() && !after.Held()
@@ -161,16 +154,15 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 
 // withException adds the type of a handler's exception to the error, because a message alone can be
 // unclear or empty. It changes nothing if the report is Lambda's own, as after a timeout.
-func (r Ran) withException(payload []byte) Ran {
-	var report runtimeapi.Report
-	_ = json.Unmarshal(payload, &report) // an invalid report has no type
+func (r Ran) withException(response invocation.Response) Ran {
+	report := response.Report()
 	group, _, _ := strings.Cut(report.Type, ".")
 	if slices.Contains([]string{"", "Runtime", "Sandbox", "Function", "Extension"}, group) {
 		return r
 	}
 	r.raised = true
 	if unnamedInGo := slices.Contains([]string{"errorString", "wrapError", "wrapErrors", "joinError"}, report.Type); !unnamedInGo {
-		r.Error = runtimeapi.Failure{Report: payload}.Text()
+		r.Error = runtimeapi.Failure{Report: response.Payload}.Text()
 	}
 	return r
 }

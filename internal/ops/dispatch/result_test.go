@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -22,7 +23,7 @@ func TestAdoptedResultTellsExceptionFromCrash(t *testing.T) {
 		{`{"errorMessage": "Task timed out"}`, "Task timed out", false},
 		{`<html>`, "Unhandled", false},
 	} {
-		ran := adoptedResult("report", time.Time{}, Invocation{Payload: []byte(c.payload), Failed: "Unhandled"}, control.State{})
+		ran := adoptedResult("report", time.Time{}, Invocation{Response: invocation.Response{Payload: []byte(c.payload), Failed: "Unhandled"}}, control.State{})
 		if ran.Error != c.want || ran.raised != c.raised {
 			t.Errorf("%s: error %q, raised %t; want %q, %t", c.payload, ran.Error, ran.raised, c.want, c.raised)
 		}

@@ -73,7 +73,7 @@ func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.T
 	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) { return sendTick(ctx, c, j, tick, input, onOld) })
 	ran = out.result()
 	if j.Adopted() && out.Failed != "" && ran.Outcome == invocation.NoOutcome { // as under `solotick up`
-		ran = ran.withException(out.Payload)
+		ran = ran.withException(out.Response)
 	}
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
 	if err == nil && ran.Outcome == "" {

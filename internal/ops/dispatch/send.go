@@ -3,17 +3,13 @@ package dispatch
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
-	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
@@ -43,24 +39,15 @@ func send(ctx context.Context, c *operator.Client, j health.Job, input []byte) (
 			o.HTTPClient = client.WithTimeout(cmp.Or(j.Spec.Timeout, job.LongestTimeout) + time.Minute) // Allow for a full run plus a cold start.
 		}
 	})
-	out, err := client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input, LogType: types.LogTypeTail})
-	if _, is := errors.AsType[*types.InvalidParameterValueException](err); is {
-		// Lambda Managed Instances reject a request for the log tail. The function has not run.
-		out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
-	}
-	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
+	response, err := invocation.CallWithLog(ctx, client, j.Function, input)
+	if invocation.LacksConcurrency(err) {
 		return Invocation{}, &connect.ServiceError{Err: err, Text: fmt.Sprintf("function %s is throttled: its reserved concurrency is exhausted or set to 0, as during a table restore. Remove the limit with `%s`",
 			j.Function, c.AWS.Command("lambda", "delete-function-concurrency", "--function-name", j.Function))}
 	}
 	if err != nil {
 		return Invocation{}, c.AWS.Explain(err, "lambda:InvokeFunction", "the function "+j.Function)
 	}
-	log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult))
-	if err != nil {
-		return Invocation{}, fmt.Errorf("decode the log of function %s: %w", j.Function, err)
-	}
-	id, _ := awsmiddleware.GetRequestIDMetadata(out.ResultMetadata)
-	return Invocation{Payload: out.Payload, Failed: aws.ToString(out.FunctionError), Log: log, RequestID: id}, nil
+	return Invocation{Response: response}, nil
 }
 
 // tickInput returns the function's payload for a tick.

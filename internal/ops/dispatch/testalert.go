@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,12 +36,9 @@ func SendTestAlert(ctx context.Context, c *operator.Client, j health.Job) error 
 	if err != nil || out.Failed == "" {
 		return err
 	}
-	var failure struct{ ErrorMessage string }
-	if json.Unmarshal(out.Payload, &failure) != nil {
-		failure.ErrorMessage = string(out.Payload)
+	message := cmp.Or(out.Report().Message, string(out.Payload))
+	if strings.HasPrefix(message, "observer: ") { // an earlier release takes the request for an invalid event
+		message = observer + " does not support test alerts: upgrade it with `" + c.AWS.Solotick("install") + "`, or deploy the stack again"
 	}
-	if strings.HasPrefix(failure.ErrorMessage, "observer: ") { // an earlier release takes the request for an invalid event
-		failure.ErrorMessage = observer + " does not support test alerts: upgrade it with `" + c.AWS.Solotick("install") + "`, or deploy the stack again"
-	}
-	return fmt.Errorf("%w: %s", ErrTestAlert, failure.ErrorMessage)
+	return fmt.Errorf("%w: %s", ErrTestAlert, message)
 }

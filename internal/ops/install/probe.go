@@ -9,11 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
-
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/ops/invocation"
 )
 
 const (
@@ -151,12 +150,12 @@ func (a *Account) invokeProbe(ctx context.Context, function string, keys ...stri
 	if err != nil {
 		return nil, err
 	}
-	out, err := a.functions.Invoke(ctx, &lambda.InvokeInput{FunctionName: &function, Payload: payload})
+	out, err := invocation.Call(ctx, a.functions, function, payload)
 	if err != nil {
 		return nil, fmt.Errorf("invoke the probe function: %w", err)
 	}
 	var results []installation.Probe
-	if out.FunctionError != nil || json.Unmarshal(out.Payload, &results) != nil || len(results) != len(keys) {
+	if out.Failed != "" || json.Unmarshal(out.Payload, &results) != nil || len(results) != len(keys) {
 		return nil, fmt.Errorf("the probe function failed: %s", out.Payload)
 	}
 	return results, nil

@@ -1,4 +1,3 @@
-// Package invocation interprets the input and the error of a job's Lambda invocation.
 package invocation
 
 import (
