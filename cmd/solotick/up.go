@@ -134,7 +134,8 @@ func newUp(c console) *cobra.Command {
 				if err := checkScenarioFlags(cmd); err != nil {
 					return err
 				}
-				demo.Functions, demo.Listen = cmp.Or(r.project.PrebuiltDir, prebuiltDir), cmp.Or(listen, "127.0.0.1:0")
+				demo.Functions = cmp.Or(r.project.PrebuiltDir, prebuiltDir)
+				demo.Listen = cmp.Or(listen, "127.0.0.1:0")
 				ok, err := scenario.Run(cmd.Context(), demo)
 				return localRunError(cmd.Context(), ok, err)
 			}
@@ -159,8 +160,11 @@ func newUp(c console) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.Speed, o.Listen, o.Off = speed, listen, off
-			if o.Root, err = project.Root(); err != nil {
+			o.Speed = speed
+			o.Listen = listen
+			o.Off = off
+			o.Root, err = project.Root()
+			if err != nil {
 				return errors.Join(err, o.Close())
 			}
 			switch {

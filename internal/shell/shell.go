@@ -35,8 +35,9 @@ func Quote(word string) string {
 // because zsh expands it.
 func plain(word string) bool {
 	return word != "" && word[0] != '=' && !strings.ContainsFunc(word, func(r rune) bool {
-		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
-		return !letter && !strings.ContainsRune("-_./:@=,+", r)
+		letter := (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z')
+		digit := r >= '0' && r <= '9'
+		return !letter && !digit && !strings.ContainsRune("-_./:@=,+", r)
 	})
 }
 
@@ -48,7 +49,8 @@ func escaped(word string) string {
 	b.WriteString("$'")
 	for len(word) > 0 {
 		r, size := utf8.DecodeRuneInString(word)
-		if r == utf8.RuneError && size == 1 || Hidden(r) || strings.ContainsRune(`'\!`, r) {
+		invalid := r == utf8.RuneError && size == 1
+		if invalid || Hidden(r) || strings.ContainsRune(`'\!`, r) {
 			for _, c := range []byte(word[:size]) {
 				fmt.Fprintf(&b, `\%03o`, c)
 			}

@@ -65,7 +65,8 @@ func (s Solotick) arguments(args []string) []string {
 	if len(args) < 2 {
 		return args
 	}
-	verb, job := args[:1], args[1]
+	verb := args[:1]
+	job := args[1]
 	flags := args[2:]
 	if s.ShortName != nil {
 		job = s.ShortName(job)

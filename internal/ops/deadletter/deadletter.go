@@ -102,8 +102,9 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 		err = cmp.Or(errs...)
 	}
 	restoreVisibility(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
-	if err != nil && reading.Err() != nil && ctx.Err() == nil && len(receipts) > 0 {
-		return true, nil // Return a partial result after a timeout.
+	timedOut := err != nil && reading.Err() != nil && ctx.Err() == nil
+	if timedOut && len(receipts) > 0 {
+		return true, nil // a partial result
 	}
 	return more, err
 }

@@ -9,15 +9,12 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // A Backfill runs ticks in order, even if they are completed. The observer does not continue a
@@ -53,8 +50,10 @@ func PlanBackfill(ctx context.Context, c *operator.Client, r RunRequest, ticks [
 		return nil, err
 	}
 	b := &Backfill{RunRequest: r, client: c, Ticks: ticks, isRange: !from.IsZero(), resumed: resume != ""}
-	if b.token = (resumeToken{done: s.Tick}); b.resumed {
-		if b.token, err = parseResumeToken(resume); err != nil {
+	b.token = resumeToken{done: s.Tick}
+	if b.resumed {
+		b.token, err = parseResumeToken(resume)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -95,11 +94,17 @@ func (b *Backfill) Token() string { return b.token.String() }
 // finished those before it. Both must treat items in the same way.
 func (b *Backfill) CanResume() bool {
 	r := b.Unfinished
-	if r == nil || b.resumed || !slices.Equal(show.RerunFlags(r.ID), show.RerunFlags(b.token.id)) || !slices.ContainsFunc(b.Ticks, func(t time.Time) bool { return b.sameTick(t, r.Tick) }) {
+	if r == nil {
+		return false
+	}
+	sameFlags := slices.Equal(show.RerunFlags(r.ID), show.RerunFlags(b.token.id))
+	hasItsTick := slices.ContainsFunc(b.Ticks, func(t time.Time) bool { return b.sameTick(t, r.Tick) })
+	if b.resumed || !sameFlags || !hasItsTick {
 		return false
 	}
 	first, known := firstTickOf(r.ID)
-	return b.sameTick(b.Ticks[0], r.Tick) || known && !b.Ticks[0].Before(first)
+	finishedEarlierTicks := known && !b.Ticks[0].Before(first)
+	return b.sameTick(b.Ticks[0], r.Tick) || finishedEarlierTicks
 }
 
 // Resume makes the backfill continue the unfinished rerun. It requires [Backfill.CanResume].
@@ -151,63 +156,83 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 	}
 	since := b.since(ctx, s, tick)
 	saved := false // an invocation has stored a cursor for the rerun of this tick
-	for n := 1; err == nil; n++ {
+	for attempt := 1; ; attempt++ {
 		// A tick that is not completed needs no turn at first: it is the schedule's work too.
-		if n > 1 || mustForce(s, tick) {
-			if s, err = b.awaitTurn(ctx, tick); err != nil {
-				break
+		if attempt > 1 || mustForce(s, tick) {
+			s, err = b.awaitTurn(ctx, tick)
+			if err != nil {
+				return Ran{}, err
 			}
 		}
 		tick = b.uncoveredEnd(s, since, tick)
 		if note := b.finished(s, since, tick); note != "" {
 			return Ran{Job: b.Job.Spec.Name, Tick: tick, Outcome: string(singleton.Completed), note: note}, nil
 		}
-		var ran Ran
 		before := s
-		if mustForce(s, tick) {
-			ran, err = b.force(ctx, s, since, tick, saved)
-		} else {
-			ran, err = Run(ctx, b.client, b.RunRequest, tick)
-		}
-		if err != nil || ran.Done() {
-			ran.followed = ran.followed || err == nil && n > 1 // the result describes only the last invocation
+		ran, err := b.invokeOnce(ctx, before, since, tick, saved)
+		if err != nil {
 			return ran, err
 		}
-		if s, err = b.look(ctx); err != nil {
+		if ran.Done() {
+			ran.followed = ran.followed || attempt > 1 // the result describes only the last invocation
+			return ran, nil
+		}
+		s, err = b.look(ctx)
+		if err != nil {
 			return ran, err
 		}
 		switch {
 		case ran.resumable() && advanced(before, s):
 			saved = mustForce(before, tick) && unfinishedRerun(s) != nil
-			b.reportProgress(s, ran, n)
+			b.reportProgress(s, ran, attempt)
 		case ran.resumable() && b.finished(s, since, tick) != "": // the observer has continued the failed run
-		case !ran.overtaken(before, s):
+		case ran.overtaken(before, s):
+			if !wait.For(ctx, time.Second) {
+				return Ran{}, ctx.Err()
+			}
+		default:
 			return ran, nil
-		case !wait.For(ctx, time.Second):
-			err = ctx.Err()
 		}
 	}
-	return Ran{}, err
+}
+
+// invokeOnce invokes the job for a tick, and forces the tick only if the job would otherwise reject it.
+func (b *Backfill) invokeOnce(ctx context.Context, s control.State, since, tick time.Time, saved bool) (Ran, error) {
+	if mustForce(s, tick) {
+		return b.force(ctx, s, since, tick, saved)
+	}
+	return Run(ctx, b.client, b.RunRequest, tick)
 }
 
 // mustForce reports whether the job would reject the tick without force. A forced run also
 // repairs an invalid lock item.
 func mustForce(s control.State, tick time.Time) bool {
-	return !tick.After(s.Tick) || s.Tick.IsZero() && len(s.Faults) > 0
+	invalidItem := s.Tick.IsZero() && len(s.Faults) > 0
+	return !tick.After(s.Tick) || invalidItem
 }
 
 // finished explains why the tick needs no invocation, or returns "".
 func (b *Backfill) finished(s control.State, since, tick time.Time) string {
 	if r := s.Rerun; r != nil && r.ID == b.token.id {
-		if same := b.sameTick(tick, r.Tick); same && r.Done || !same && r.Tick.After(tick) {
+		atTick := b.sameTick(tick, r.Tick)
+		doneAtTick := atTick && r.Done
+		pastTick := !atTick && r.Tick.After(tick)
+		if doneAtTick || pastTick {
 			return "was already rerun"
 		}
 	}
+	completedAtStart := !tick.After(b.token.done)
+	stillOpen := tick.After(s.Tick)
+	if completedAtStart || stillOpen {
+		return ""
+	}
+	// Another run has completed the tick, or a newer tick, since the backfill started.
 	switch {
-	case !tick.After(b.token.done) || tick.After(s.Tick):
 	case s.Gap != nil && tick.After(s.Gap.From) && since.Before(s.Gap.To):
 		// Unless CatchUp cut off the tick, its run has covered a gap that comes from an upstream job.
-		if limit := b.Job.Spec.WithDefaults().CatchUp; b.Job.Spec.After != "" && (limit == 0 || !since.Before(s.Tick.Add(-limit))) {
+		limit := b.Job.Spec.WithDefaults().CatchUp
+		withinCatchUp := limit == 0 || !since.Before(s.Tick.Add(-limit))
+		if b.Job.Spec.After != "" && withinCatchUp {
 			return "is completed, but has a gap that `status` shows"
 		}
 	case b.sameTick(tick, s.Tick):
@@ -218,85 +243,19 @@ func (b *Backfill) finished(s control.State, since, tick time.Time) string {
 	return ""
 }
 
-// awaitTurn waits while the lock is held or a scheduled tick can run, and returns the job's state.
-func (b *Backfill) awaitTurn(ctx context.Context, tick time.Time) (control.State, error) {
-	reported := ""
-	for delay := firstPoll; ; delay = nextPoll(delay) {
-		s, err := b.look(ctx)
-		if err != nil {
-			return s, err
-		}
-		if !b.mustWait(s, tick) {
-			return s, nil
-		}
-		text := "Waiting for the run that holds the lock."
-		if len(s.Waiters) > 0 {
-			text = fmt.Sprintf("Waiting for tick %s, which runs first.", show.Moment(s.Waiters[0], operator.Zone(b.Job)))
-		}
-		if s.Chain != nil {
-			text = fmt.Sprintf("Waiting for tick %s: %s.", show.Moment(s.Chain.Tick, operator.Zone(b.Job)), show.Progress(s, b.client.Now()))
-		}
-		if text != reported {
-			reported = text
-			b.Report(text)
-		}
-		if !wait.For(ctx, delay) {
-			return s, ctx.Err()
-		}
-	}
-}
-
-func (b *Backfill) mustWait(s control.State, tick time.Time) bool {
-	now := b.client.Now()
-	if (len(s.Waiters) > 0 || mayWaitUnlisted(b.Job, s, now)) && !s.Rests { // a forced run does not take its place in that queue
-		return true
-	}
-	p := health.Phase(s, now)
-	if p == phase.Delayed && health.Worst(s, now).Stuck(now) {
-		// A tick that awaits a retry blocks a rerun only if it has partitions, or if both share a cursor.
-		return mustForce(s, tick) && (len(s.Partitions) > 0 || b.old)
-	}
-	return !s.Rests && (p == phase.Running || worthWaiting(s, now))
-}
-
-// mayWaitUnlisted reports whether a scheduled tick may be about to acquire the lock that the last run
-// has released. Only adopted functions list their waiting ticks on the lock item.
-func mayWaitUnlisted(j health.Job, s control.State, now time.Time) bool {
-	const longestPoll = 20 * time.Second // a waiting run polls at least every 15 seconds
-	if j.Spec.Policy != job.Wait || j.Spec.FinishWithin > 0 || j.Adopted() || j.Disabled || s.Prev == nil || now.Sub(s.Prev.Ended) > longestPoll {
-		return false
-	}
-	times, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
-	if err != nil {
-		return false
-	}
-	due := times.From(s.Tick).Last(s.Prev.Ended)
-	return due.After(s.Tick) && due.After(s.Prev.Tick) && now.Sub(due) < j.Window+cmp.Or(j.Spec.Timeout, job.DefaultTimeout)
-}
-
 // force invokes the job once for a completed tick. The saved argument is true if an earlier
 // invocation stored a cursor, which must still exist.
 func (b *Backfill) force(ctx context.Context, s control.State, since, tick time.Time, saved bool) (Ran, error) {
-	event := events.Tick{Time: tick, Source: events.KindManual, Force: true, Since: since, Rerun: b.token.id}
-	if b.old {
-		event.Rerun = ""
-	}
-	stored, zone := unfinishedRerun(s), operator.Zone(b.Job)
-	switch {
-	case stored != nil && stored.ID == "" && b.sameTick(tick, stored.Tick) && !isResend(b.token.id):
-		event.Rerun, event.Since = "", cmp.Or(stored.Since, event.Since) // only the same event resumes it
-	case stored != nil && stored.ID == b.token.id && b.sameTick(tick, stored.Tick):
-	case stored != nil && (b.Unfinished == nil || stored.ID != b.Unfinished.ID || !stored.Tick.Equal(b.Unfinished.Tick)):
-		// Two reruns would discard each other's cursors forever.
-		return Ran{}, fmt.Errorf("%s has an unfinished rerun of tick %s: wait for its command, or finish it with `%s`", b.Job.Spec.Name, show.Moment(stored.Tick, zone), b.FinishCommand(stored))
-	case saved:
-		return Ran{}, fmt.Errorf("another run or an operator discarded the cursor of tick %s, so resuming repeats that tick's pages", show.Moment(tick, zone))
+	event, err := b.forcedEvent(s, since, tick, saved)
+	if err != nil {
+		return Ran{}, err
 	}
 	if b.Retries() {
 		return b.retry(ctx, s, event)
 	}
 	ran, err := invoke(ctx, b.client, b.RunRequest, event, func() {
-		if b.old = true; b.Job.Spec.FinishWithin > 0 || s.Cursor != "" {
+		b.old = true
+		if b.Job.Spec.FinishWithin > 0 || s.Cursor != "" {
 			b.Warn("the function was built with an older solotick, in which a rerun loses its cursor to any scheduled tick: deploy it again before a long backfill")
 		}
 	})
@@ -306,6 +265,35 @@ func (b *Backfill) force(ctx context.Context, s control.State, since, tick time.
 		}
 	}
 	return ran, err
+}
+
+// forcedEvent returns the event that starts or resumes the rerun of a tick. It fails if the job has
+// another command's rerun, or has lost the cursor that this backfill saved.
+func (b *Backfill) forcedEvent(s control.State, since, tick time.Time, saved bool) (events.Tick, error) {
+	event := events.Tick{Time: tick, Source: events.KindManual, Force: true, Since: since, Rerun: b.token.id}
+	if b.old {
+		event.Rerun = ""
+	}
+	zone := operator.Zone(b.Job)
+	if stored := unfinishedRerun(s); stored != nil {
+		atTick := b.sameTick(tick, stored.Tick)
+		unexpected := b.Unfinished == nil || stored.ID != b.Unfinished.ID || !stored.Tick.Equal(b.Unfinished.Tick)
+		switch {
+		case stored.ID == "" && atTick && !isResend(b.token.id):
+			// An older function stores no ID, so only the same event resumes its rerun.
+			event.Rerun = ""
+			event.Since = cmp.Or(stored.Since, event.Since)
+			return event, nil
+		case stored.ID == b.token.id && atTick:
+			return event, nil
+		case unexpected: // two reruns would discard each other's cursors forever
+			return events.Tick{}, fmt.Errorf("%s has an unfinished rerun of tick %s: wait for its command, or finish it with `%s`", b.Job.Spec.Name, show.Moment(stored.Tick, zone), b.FinishCommand(stored))
+		}
+	}
+	if saved {
+		return events.Tick{}, fmt.Errorf("another run or an operator discarded the cursor of tick %s, so resuming repeats that tick's pages", show.Moment(tick, zone))
+	}
+	return event, nil
 }
 
 func (b *Backfill) reportProgress(s control.State, ran Ran, invocations int) {
@@ -329,9 +317,10 @@ func advanced(before, after control.State) bool {
 		return true
 	}
 	return slices.ContainsFunc(locksOf(after), func(l control.State) bool {
-		return l.Cursor != "" && l.CursorTick.After(after.Tick) && !slices.ContainsFunc(locksOf(before), func(old control.State) bool {
+		unchanged := slices.ContainsFunc(locksOf(before), func(old control.State) bool {
 			return old.Job == l.Job && old.Cursor == l.Cursor && old.CursorTick.Equal(l.CursorTick)
 		})
+		return l.Cursor != "" && l.CursorTick.After(after.Tick) && !unchanged
 	})
 }
 

@@ -30,10 +30,14 @@ func nextPoll(delay time.Duration) time.Duration { return min(delay*5/4, 5*time.
 // before argument is the job's state before the manual run.
 func follow(ctx context.Context, c *operator.Client, r RunRequest, before control.State, ran Ran) (Ran, error) {
 	crashed := ran.Outcome == invocation.NoOutcome || strings.HasPrefix(ran.Error, trigger.RuntimeExited)
-	if !ran.Tick.After(before.Tick) || !ran.continues() && !crashed {
+	wasCompleted := !ran.Tick.After(before.Tick)
+	isFinal := !ran.continues() && !crashed
+	if wasCompleted || isFinal {
 		return ran, nil
 	}
-	j, known, reported := r.Job, failedRuns(before), ""
+	j := r.Job
+	reported := ""
+	known := failedRuns(before)
 	isNew := func(owner string) bool { return !slices.Contains(known, owner) }
 	for delay := firstPoll; ; delay = nextPoll(delay) {
 		s, err := c.Look(ctx, j.Spec.Name)
@@ -49,9 +53,12 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 				verb = "failed"
 			}
 			r.Report(fmt.Sprintf("Tick %s: the run %s, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), verb, errtext.Plain(ran.Error)))
-			crashed, ran.Error = false, ""
+			crashed = false // report it only once
+			ran.Error = ""
 		}
-		if !s.Tick.Before(ran.Tick) || !worthWaiting(s, c.Now()) || slices.ContainsFunc(failedRuns(s), isNew) {
+		completed := !s.Tick.Before(ran.Tick)
+		failedSince := slices.ContainsFunc(failedRuns(s), isNew)
+		if completed || !worthWaiting(s, c.Now()) || failedSince {
 			return conclude(ctx, c, r, s, ran), nil
 		}
 		died := ""
@@ -77,18 +84,24 @@ func worthWaiting(s control.State, now time.Time) bool {
 // conclude replaces the outcome of a tick's first invocation with the outcome of the tick.
 func conclude(ctx context.Context, c *operator.Client, r RunRequest, s control.State, ran Ran) Ran {
 	f := diagnose.Facts(c, r.Job, r.FormatCommand)
-	f.State, f.Now, f.Tick = s, c.Now(), ran.Tick
+	f.State = s
+	f.Now = c.Now()
+	f.Tick = ran.Tick
 	if s.Tick.Before(ran.Tick) && s.Chain != nil {
 		// Explain the unfinished tick, which may be an earlier tick that blocks the requested one.
 		f.Tick = s.Chain.Tick
 	}
 	diagnosis := diagnose.ExplainTick(ctx, c, f, nil)
-	ran.Outcome, ran.Why, ran.followed = string(diagnosis.Reason), &diagnosis, true
+	ran.followed = true
 	// A tick with work left is completed too, as it is if it needs only one invocation.
 	leftWork := slices.ContainsFunc(diagnosis.Notices, func(n health.Notice) bool { return n.Kind == health.WorkLeft })
 	if (diagnosis.Reason.Ran() || leftWork) && !s.Tick.Before(ran.Tick) {
-		ran.Outcome, ran.Why, ran.skipped = string(singleton.Completed), nil, diagnosis.Skipped
+		ran.Outcome = string(singleton.Completed)
+		ran.skipped = diagnosis.Skipped
+		return ran
 	}
+	ran.Outcome = string(diagnosis.Reason)
+	ran.Why = &diagnosis
 	return ran
 }
 
@@ -106,7 +119,9 @@ func locksOf(s control.State) []control.State {
 // failedRuns returns the owner IDs of the failed runs that await a retry. It omits crashes.
 func failedRuns(s control.State) (owners []string) {
 	for _, l := range locksOf(s) {
-		if r := l.Prev; !l.Held() && r != nil && r.Tick.After(s.Tick) && singleton.Outcome(r.Outcome).Err() && !strings.HasPrefix(r.Err, trigger.RuntimeExited) {
+		r := l.Prev
+		awaitsRetry := !l.Held() && r != nil && r.Tick.After(s.Tick) && singleton.Outcome(r.Outcome).Err()
+		if awaitsRetry && !strings.HasPrefix(r.Err, trigger.RuntimeExited) {
 			owners = append(owners, r.Owner)
 		}
 	}

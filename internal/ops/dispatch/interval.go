@@ -26,7 +26,8 @@ func (b *Backfill) addManualTick(from time.Time) {
 		return
 	}
 	if due := b.client.PreviousTick(b.Job, b.Ticks[next]); due.Before(done) && !b.sameTick(due, done) {
-		b.manual, b.Ticks = done, slices.Insert(slices.Clone(b.Ticks), next, done)
+		b.manual = done
+		b.Ticks = slices.Insert(slices.Clone(b.Ticks), next, done)
 	}
 }
 
@@ -34,11 +35,12 @@ func (b *Backfill) addManualTick(from time.Time) {
 // also covers a gap that ends at it, and its original interval if it lost work there. If the result is
 // zero, the function chooses the start.
 func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) time.Time {
-	due, delivered := tick, tick
-	if tick.Equal(b.manual) {
+	due := tick
+	if tick.Equal(b.manual) { // its interval starts where that of the next due time does
 		due = b.Ticks[slices.IndexFunc(b.Ticks, tick.Before)]
 	}
 	since := b.client.PreviousTick(b.Job, due)
+	delivered := tick
 	if a := b.Job.Found; a != nil {
 		delivered = b.client.DeliveredTick(ctx, a, s, tick)
 		since = cmp.Or(b.completedInMinute(ctx, s, delivered), b.client.DeliveredTick(ctx, a, s, since))
@@ -142,6 +144,7 @@ func StartAt(ctx context.Context, c *operator.Client, r RunRequest, first time.T
 	return awaitUpstreamTick(ctx, c, r, first)
 }
 
+// skipBefore makes the first interval of a job that has never completed a tick start at the tick before first.
 func skipBefore(ctx context.Context, c *operator.Client, r RunRequest, first time.Time) error {
 	previous := c.PreviousTick(r.Job, first)
 	if !r.Job.CatchesUp() || previous.IsZero() {
@@ -153,7 +156,8 @@ func skipBefore(ctx context.Context, c *operator.Client, r RunRequest, first tim
 	}
 	if s.Cursor != "" || s.Chain != nil {
 		err = errors.New("the job has already started its first tick")
-	} else if _, err = c.Controls.Skip(ctx, s, previous); err != nil { // the write fails if a run has started since Look
+	} else {
+		_, err = c.Controls.Skip(ctx, s, previous) // the write fails if a run has started since Look
 		err = c.ExplainUpdate(err)
 	}
 	start := show.Moment(previous, operator.Zone(r.Job))

@@ -48,7 +48,8 @@ func ListedIn(j health.Job, list health.List, closures health.Closures, ticks []
 			continue
 		}
 		if closure, found := closures.Of(tick); found {
-			l.Closed, l.Closure = tick, closure
+			l.Closed = tick
+			l.Closure = closure
 		} else if anyMissed {
 			l.NotMissed = append(l.NotMissed, tick)
 		}
@@ -65,7 +66,8 @@ func includesAny(j health.Job, e health.Entry, dues []time.Time) bool {
 func (l Listed) Resumes() bool {
 	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool {
 		endsAtTick := slices.ContainsFunc(l.ticks, func(due time.Time) bool { return sameTick(l.job, due, e.Last) })
-		return endsAtTick && e.Kind == health.KindWorkLeft && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
+		keptPosition := e.Kind == health.KindWorkLeft && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
+		return endsAtTick && keptPosition
 	})
 }
 

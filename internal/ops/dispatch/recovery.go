@@ -62,10 +62,11 @@ func DueTicks(ctx context.Context, c *operator.Client, jobs []health.Job) (all [
 		return nil, errors.New("--due cannot be used with --table, because a table has no schedules or functions: use --stack")
 	}
 	errs := make([]error, len(jobs))
-	for _, d := range wait.Each(jobs, operator.ConcurrentReads, func(i int, j health.Job) (d DueTick) {
+	ticks := wait.Each(jobs, operator.ConcurrentReads, func(i int, j health.Job) (d DueTick) {
 		d, errs[i] = dueTick(ctx, c, j)
 		return d
-	}) {
+	})
+	for _, d := range ticks {
 		if d.Job != "" {
 			all = append(all, d)
 		}
@@ -186,7 +187,9 @@ func doubt(j health.Job, lock control.State, tick time.Time, historyErr error) s
 
 // unsuited says why a job's state or settings rule out a run of its newest due tick.
 func unsuited(j health.Job, r health.Report, tick time.Time) (reason, text string) {
-	switch last := health.LastRun(r.Lock); {
+	last := health.LastRun(r.Lock)
+	stoppedSinceTick := last.Outcome == string(singleton.Stopped) && !last.Ended.Before(tick)
+	switch {
 	case r.Paused:
 		return "paused", "it was paused by " + r.Lock.Paused.By
 	case r.Disabled:
@@ -199,15 +202,17 @@ func unsuited(j health.Job, r health.Report, tick time.Time) (reason, text strin
 		return "constant_input", "its trigger sends a constant input, so the lock cannot prevent a second run"
 	case tick.IsZero():
 		return "unverified", "no scheduled run is recorded, so the due times of its rate are unknown"
-	case r.Phase == phase.Stopped, last.Outcome == string(singleton.Stopped) && !last.Ended.Before(tick):
+	case r.Phase == phase.Stopped, stoppedSinceTick:
 		return "stopped", "its run was stopped"
 	}
 	return "", ""
 }
 
-// attempted reports whether the lock shows that a tick has arrived, or may have.
+// attempted returns a reason if the lock shows that a tick has arrived, or may have.
 func attempted(j health.Job, r health.Report, tick time.Time) (reason, text string) {
-	s, last := r.Lock, health.LastRun(r.Lock)
+	s := r.Lock
+	last := health.LastRun(s)
+	skipsOverlap := slices.Contains([]job.Policy{job.SkipWhenAlive, job.SkipAtOnce}, j.Spec.WithDefaults().Policy) && j.Spec.FinishWithin == 0
 	reached := func(t time.Time) bool { return !t.Before(tick) }
 	switch {
 	case reached(last.Tick), reached(s.Pending), slices.ContainsFunc(s.Waiters, reached), s.Chain != nil && reached(s.Chain.Tick):
@@ -216,7 +221,7 @@ func attempted(j health.Job, r health.Report, tick time.Time) (reason, text stri
 		return "attempted", "another run has started since the tick was due, and may hide a run of the tick"
 	case r.Phase == phase.Running:
 		return "running", "an earlier run is in progress: repeat the command after it ends"
-	case reached(last.Ended) && slices.Contains([]job.Policy{job.SkipWhenAlive, job.SkipAtOnce}, j.Spec.WithDefaults().Policy) && j.Spec.FinishWithin == 0:
+	case reached(last.Ended) && skipsOverlap:
 		return "attempted", "its overlap policy skips a tick that is due during a run"
 	}
 	return "", ""
@@ -235,12 +240,14 @@ const retryGap = 3 * time.Minute
 // second, so that it supersedes the rule's event under every release. It could then also follow the
 // rule's event as a newer tick, so it is not sent until a pending retry must have started.
 func (d DueTick) withEvent(now time.Time) DueTick {
-	j, age := d.job, now.Sub(d.Tick)
+	j := d.job
+	age := now.Sub(d.Tick)
 	d.event = events.Tick{Time: d.Tick, Source: events.KindManual}
 	if j.HasRule() {
 		retried := j.Spec
 		retried.Retries = job.MaxRetries // the Spec of a long job has none
-		d.event.Source, d.delay = events.KindRule, min(overdue.Takes(retried, 0)-age, retryGap)
+		d.event.Source = events.KindRule
+		d.delay = min(overdue.Takes(retried, 0)-age, retryGap)
 		if !j.NeedsDelivered() { // the due times of a rate already have the rule's second
 			d.event.Time = d.Tick.Add(withinMinute)
 		}
@@ -277,18 +284,20 @@ func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTi
 		if d.offered && confirmed.offered {
 			d.Reason = ""
 		}
+		stillDue := d.Reason == "" && d.Job != ""
 		switch {
 		case ctx.Err() != nil:
 			confirmed.Reason, confirmed.Text = "interrupted", "the command was interrupted"
 			return confirmed
-		case err == nil && d.Reason == "" && d.Job != "" && !d.Tick.Equal(confirmed.Tick):
+		case err == nil && stillDue && !d.Tick.Equal(confirmed.Tick):
 			d.Reason, d.Text = "delivering", "a newer tick has become due: repeat the command"
 			return d
-		case err == nil && (d.Reason != "" || d.Job == ""):
+		case err == nil && !stillDue:
 			return d
 		}
-		request, ran := r, Ran{}
+		request := r
 		request.Job = confirmed.job
+		var ran Ran
 		if err == nil {
 			ran, err = invoke(ctx, c, request, d.event, nil)
 		}

@@ -51,7 +51,9 @@ func (t resumeToken) String() string {
 func parseResumeToken(text string) (resumeToken, error) {
 	dot := strings.LastIndexByte(text, '.')
 	ms, err := strconv.ParseInt(text[dot+1:], 36, 64)
-	if err != nil || ms < 0 || dot < 1 || dot > maxRerunID || !utf8.ValidString(text) {
+	badTime := err != nil || ms < 0
+	badID := dot < 1 || dot > maxRerunID || !utf8.ValidString(text)
+	if badTime || badID {
 		return resumeToken{}, fmt.Errorf("invalid --resume %s: must be the value that an interrupted command printed", show.Quote(text))
 	}
 	t := resumeToken{id: text[:dot]}

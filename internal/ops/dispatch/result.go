@@ -76,10 +76,20 @@ func (a Invocation) result() Ran {
 	return ran
 }
 
+// withRequest adds the job, the tick and the details of the invocation to a result.
+func (r Ran) withRequest(j health.Job, tick time.Time, out Invocation) Ran {
+	r.Job = j.Spec.Name
+	r.Tick = tick
+	r.Warning = out.Warning
+	r.RequestID = out.RequestID
+	return r
+}
+
 // Text describes the outcome. It includes the tick's date, because the user may have entered
 // only a time of day.
 func (r Ran) Text(zone *time.Location) string {
-	words, res := show.In(zone), r.Result
+	words := show.In(zone)
+	res := r.Result
 	if res == nil || r.followed {
 		res = &singleton.Result{Outcome: singleton.Outcome(r.Outcome), Tick: r.Tick, Error: r.Error}
 		if r.Outcome == invocation.NoOutcome {
@@ -93,7 +103,9 @@ func (r Ran) Text(zone *time.Location) string {
 	verb, because := words.Outcome(*res)
 	verb = cmp.Or(r.note, verb)
 	if cause, dropped := strings.CutPrefix(res.Error, trigger.NotRun); dropped {
-		verb, because, res = "was not run", cause, &singleton.Result{Outcome: res.Outcome}
+		verb = "was not run"
+		because = cause
+		res = &singleton.Result{Outcome: res.Outcome} // the error would repeat the cause
 	}
 	text := name + " " + verb
 	if because != "" {
@@ -161,7 +173,8 @@ func (r Ran) withException(response invocation.Response) Ran {
 		return r
 	}
 	r.raised = true
-	if unnamedInGo := slices.Contains([]string{"errorString", "wrapError", "wrapErrors", "joinError"}, report.Type); !unnamedInGo {
+	unnamedInGo := slices.Contains([]string{"errorString", "wrapError", "wrapErrors", "joinError"}, report.Type)
+	if !unnamedInGo {
 		r.Error = runtimeapi.Failure{Report: response.Payload}.Text()
 	}
 	return r
@@ -186,11 +199,14 @@ func (r Ran) resumable() bool {
 // overtaken reports whether another run got the lock, or completed a newer tick, before this run.
 func (r Ran) overtaken(before, after control.State) bool {
 	if r.followed {
-		return after.Tick.After(r.Tick) && (after.Gap == nil || !after.Gap.To.Equal(r.Tick)) // not after `progress --skip`
+		notSkipped := after.Gap == nil || !after.Gap.To.Equal(r.Tick) // see `progress --skip`
+		return after.Tick.After(r.Tick) && notSkipped
 	}
 	declined := []singleton.Outcome{singleton.Skipped, singleton.Queued, singleton.Duplicate, singleton.Superseded}
 	raced := after.Held() || after.Token != before.Token || after.Chain != nil
-	return raced && slices.Contains(declined, singleton.Outcome(r.Outcome)) || len(after.Partitions) > 0 && len(before.Partitions) == 0
+	lostRace := raced && slices.Contains(declined, singleton.Outcome(r.Outcome))
+	partitionsOpened := len(after.Partitions) > 0 && len(before.Partitions) == 0
+	return lostRace || partitionsOpened
 }
 
 // Accepted reports whether the tick is completed, or will be without another request.

@@ -22,6 +22,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // RunRequest describes an operator's request to run a deployed job.
@@ -57,7 +58,8 @@ func Run(ctx context.Context, c *operator.Client, r RunRequest, tick time.Time) 
 // onOld before it retries without the ID.
 func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.Tick, onOld func()) (ran Ran, err error) {
 	j := r.Job
-	if tick.Time, err = manualTick(ctx, c, j, tick.Time); err != nil {
+	tick.Time, err = manualTick(ctx, c, j, tick.Time)
+	if err != nil {
 		return Ran{}, err
 	}
 	if err := checkUpstream(ctx, c, r, tick.Time); err != nil {
@@ -71,11 +73,10 @@ func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.T
 		return Ran{}, err
 	}
 	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) { return sendTick(ctx, c, j, tick, input, onOld) })
-	ran = out.result()
+	ran = out.result().withRequest(j, tick.Time, out)
 	if j.Adopted() && out.Failed != "" && ran.Outcome == invocation.NoOutcome { // as under `solotick up`
 		ran = ran.withException(out.Response)
 	}
-	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
 	if err == nil && ran.Outcome == "" {
 		err = fmt.Errorf("function %s did not return a run result: check that the function is a solotick job", j.Function)
 	}
@@ -144,7 +145,8 @@ func withResponse(request events.ControlChanged, out Invocation, err error) even
 		request.Outcome, request.Error = ran.Outcome, ran.Error
 	}
 	if ran.Result != nil {
-		request.Token, request.RequestID = ran.Result.Token, cmp.Or(ran.Result.RequestID, out.RequestID)
+		request.Token = ran.Result.Token
+		request.RequestID = cmp.Or(ran.Result.RequestID, out.RequestID)
 	}
 	return request
 }
@@ -156,7 +158,7 @@ func checkUpstream(ctx context.Context, c *operator.Client, r RunRequest, tick t
 	if j.Spec.After == "" || tick.IsZero() {
 		return nil
 	}
-	if s, err := c.Look(ctx, j.Spec.Name); err != nil || !tick.After(s.Tick) || !tick.After(s.Pending) {
+	if s, err := c.Look(ctx, j.Spec.Name); err != nil || hasReached(s, tick) {
 		return ctx.Err()
 	}
 	for _, lock := range j.Spec.Upstream() {
@@ -171,6 +173,11 @@ func checkUpstream(ctx context.Context, c *operator.Client, r RunRequest, tick t
 	return nil
 }
 
+// hasReached reports whether a job has completed or queued a tick, or a newer tick.
+func hasReached(s control.State, tick time.Time) bool {
+	return !tick.After(s.Tick) || !tick.After(s.Pending)
+}
+
 // awaitUpstreamTick waits until the observer has given a job with After a tick that its upstream
 // jobs have completed. Until then, the function would reject the tick.
 func awaitUpstreamTick(ctx context.Context, c *operator.Client, r RunRequest, tick time.Time) error {
@@ -178,9 +185,10 @@ func awaitUpstreamTick(ctx context.Context, c *operator.Client, r RunRequest, ti
 	if j.Spec.After == "" || j.Disabled {
 		return nil
 	}
-	for delay, waited := firstPoll, time.Duration(0); waited < 2*overdue.WorkEvery; delay, waited = nextPoll(delay), waited+delay {
+	var waited time.Duration
+	for delay := firstPoll; waited < 2*overdue.WorkEvery; delay = nextPoll(delay) {
 		s, err := c.Look(ctx, j.Spec.Name)
-		if err != nil || s.Rests || s.Tick.IsZero() || !tick.After(s.Tick) || !tick.After(s.Pending) {
+		if err != nil || s.Rests || s.Tick.IsZero() || hasReached(s, tick) {
 			return err
 		}
 		if waited == 0 {
@@ -189,6 +197,7 @@ func awaitUpstreamTick(ctx context.Context, c *operator.Client, r RunRequest, ti
 		if !wait.For(ctx, delay) {
 			break
 		}
+		waited += delay
 	}
 	return ctx.Err()
 }

@@ -91,7 +91,8 @@ func sendTick(ctx context.Context, c *operator.Client, j health.Job, tick events
 // now. If the function's layer ignores a forced tick, invokeAdopted calls onOld and sends the tick in
 // the format of that layer.
 func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick events.Tick, onOld func()) (Ran, error) {
-	j, a := r.Job, r.Job.Found
+	j := r.Job
+	a := j.Found
 	before, err := c.Look(ctx, j.Spec.Name)
 	if err != nil {
 		return Ran{}, err
@@ -120,13 +121,12 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 			// Ignore a read error, because the lock state only adds detail to the result.
 			after, _ := c.Look(ctx, j.Spec.Name)
 			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
-			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
+			lockUntouched := after.Job != "" && after.Token == before.Token
+			if lockUntouched && out.ran.Done() {
 				out.ran = &Ran{Outcome: invocation.NoOutcome, Error: "the handler ran without taking the lock: see `" + c.AWS.Solotick("scan", a.Function.Name) + "`"}
 			}
 		}
 		return out, err
 	})
-	ran := out.result()
-	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
-	return ran, err
+	return out.result().withRequest(j, tick.Time, out), err
 }

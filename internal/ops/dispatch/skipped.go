@@ -77,7 +77,8 @@ func (b *Backfill) listedSkips(s control.State) []events.SkippedItem {
 // recordedSkips returns the tick's skipped items, and reports whether it may have skipped others too.
 // The history has the items that have left the lock item.
 func (b *Backfill) recordedSkips(ctx context.Context, s control.State) (items []events.SkippedItem, unrecorded bool) {
-	tick, items := b.Ticks[0], b.listedSkips(s)
+	tick := b.Ticks[0]
+	items = b.listedSkips(s)
 	runs := b.runsOf(ctx, tick)
 	// The history can lag or lack a run, and an older list may have items that a later run has handled.
 	latest, ended := events.RunEnded{}, false
@@ -85,10 +86,14 @@ func (b *Backfill) recordedSkips(ctx context.Context, s control.State) (items []
 		latest, ended = runs[len(runs)-1].(events.RunEnded)
 	}
 	last := health.LastRun(s)
-	missesRun := (last.Tick.Equal(tick) && last.RequestID != latest.RequestID) || (s.Rerun != nil && s.Rerun.Tick.Equal(tick) && !latest.Forced)
-	if !ended || missesRun {
+	missesLastRun := last.Tick.Equal(tick) && last.RequestID != latest.RequestID
+	missesRerun := s.Rerun != nil && s.Rerun.Tick.Equal(tick) && !latest.Forced
+	if !ended || missesLastRun || missesRerun {
+		// A full list on the lock item drops its oldest items first.
 		full := len(s.Skipped) >= events.MaxSkipped && s.Skipped[0].Tick.Equal(tick)
-		return items, overflowed(runs) || (full && len(runs) == 0) || (full && len(items) < events.MaxSkipped)
+		fullWithoutHistory := full && len(runs) == 0
+		displaced := full && len(items) < events.MaxSkipped
+		return items, overflowed(runs) || fullWithoutHistory || displaced
 	}
 	items = union(items, latest.Skipped)
 	return items[:min(len(items), events.MaxSkipped)], overflowed(runs) || len(items) > events.MaxSkipped
@@ -114,9 +119,9 @@ func (b *Backfill) runsOf(ctx context.Context, tick time.Time) (runs []events.De
 			}
 		}
 	}
-	ended := func(d events.Detail) int { return map[string]int{events.TypeRunEnded: 1}[d.DetailType()] }
+	order := map[string]int{events.TypeRunStarted: 0, events.TypeRunEnded: 1}
 	slices.SortFunc(runs, func(a, b events.Detail) int {
-		return cmp.Or(cmp.Compare(a.About().Token, b.About().Token), ended(a)-ended(b))
+		return cmp.Or(cmp.Compare(a.About().Token, b.About().Token), order[a.DetailType()]-order[b.DetailType()])
 	})
 	return runs
 }
@@ -127,7 +132,8 @@ func overflowed(runs []events.Detail) bool {
 	var counted int64
 	for _, d := range runs {
 		r, _ := d.(events.RunEnded)
-		if counted += r.Counts["items_skipped"]; r.Outcome == string(singleton.Completed) && len(r.Skipped) >= events.MaxSkipped {
+		counted += r.Counts["items_skipped"]
+		if r.Outcome == string(singleton.Completed) && len(r.Skipped) >= events.MaxSkipped {
 			return counted != events.MaxSkipped
 		}
 	}
@@ -149,7 +155,8 @@ func (b *Backfill) retry(ctx context.Context, s control.State, event events.Tick
 	stored := unfinishedRerun(s)
 	starts := stored == nil || stored.ID != event.Rerun
 	if starts {
-		if b.Skipped, b.unrecorded = b.recordedSkips(ctx, s); len(b.Skipped) == 0 {
+		b.Skipped, b.unrecorded = b.recordedSkips(ctx, s)
+		if len(b.Skipped) == 0 {
 			return Ran{}, b.noSkips()
 		}
 		if err := b.client.Controls.SelectSkipped(ctx, s, event.Rerun, b.Skipped); err != nil {
@@ -158,7 +165,8 @@ func (b *Backfill) retry(ctx context.Context, s control.State, event events.Tick
 	}
 	ran, err := invoke(ctx, b.client, b.RunRequest, event, func() {})
 	unforced := ran.Result != nil && !ran.Result.Forced && !ran.Result.DoneTick.IsZero()
-	if errors.Is(err, errResendUnsupported) || unforced || strings.Contains(ran.Error, "only in a forced run") || strings.Contains(ran.Error, `is set without "force"`) {
+	rejectedByOldRelease := strings.Contains(ran.Error, "only in a forced run") || strings.Contains(ran.Error, `is set without "force"`)
+	if errors.Is(err, errResendUnsupported) || unforced || rejectedByOldRelease {
 		if s, err := b.look(ctx); err == nil && starts {
 			_ = b.client.Controls.SelectSkipped(ctx, s, "", nil) // the selection only makes the lock item larger
 		}

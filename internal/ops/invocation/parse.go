@@ -24,12 +24,15 @@ func TickOf(input []byte) events.Tick {
 }
 
 // OutcomeOf splits a failed run's error message into outcome and cause. For any other message
-// it returns [NoOutcome] and the whole message.
+// it returns [NoOutcome] and the whole message. The format is that of [singleton.OutcomeError], which
+// Lambda passes on only as text.
 func OutcomeOf(message string) (outcome, cause string) {
 	if rest, is := strings.CutPrefix(message, "singleton: job "); is {
 		job, _ := strconv.QuotedPrefix(rest) // A malformed name fails the check below.
 		_, rest, _ = strings.Cut(rest[len(job):], ": ")
-		if outcome, cause, is = strings.Cut(rest, ": "); is && (singleton.Outcome(outcome).Err() || strings.HasPrefix(cause, trigger.NotRun)) {
+		outcome, cause, is = strings.Cut(rest, ": ")
+		isOutcome := singleton.Outcome(outcome).Err() || strings.HasPrefix(cause, trigger.NotRun)
+		if is && isOutcome {
 			return outcome, cause
 		}
 	}

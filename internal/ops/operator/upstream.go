@@ -65,9 +65,11 @@ func (c *Client) WithUpstream(ctx context.Context, jobs []health.Job, alone []he
 // tickSource returns the job whose schedule gives j its ticks. That is j itself, unless j has After
 // and no schedule.
 func (c *Client) tickSource(j health.Job) (_ health.Job, found bool) {
-	for seen := map[string]bool{}; j.Spec.Schedule == "" && j.Spec.After != ""; {
-		seen[j.Spec.Name] = true // an installation can contain a cycle
-		if j, found = c.UpstreamJob(j, j.Spec.Upstream()[0]); !found || seen[j.Spec.Name] {
+	seen := map[string]bool{} // an installation can contain a cycle
+	for j.Spec.Schedule == "" && j.Spec.After != "" {
+		seen[j.Spec.Name] = true
+		j, found = c.UpstreamJob(j, j.Spec.Upstream()[0])
+		if !found || seen[j.Spec.Name] {
 			return health.Job{}, false
 		}
 	}

@@ -34,8 +34,10 @@ func WithCommands(all []Status, command func(args ...string) string) []Status {
 // withUnfinished sets the fields that come from the job's list of unfinished work.
 func (j Status) withUnfinished() Status {
 	list := j.health.Unfinished()
-	j.Missed, j.Truncated = j.health.Missed, list.Incomplete
-	j.Unfinished, j.Notices = nil, list.Notices()
+	j.Missed = j.health.Missed
+	j.Truncated = list.Incomplete
+	j.Notices = list.Notices()
+	j.Unfinished = nil
 	for _, e := range list.Entries {
 		j.Unfinished = append(j.Unfinished, Work{Kind: strings.ReplaceAll(e.Label(), " ", "_"), First: e.First, Last: e.Last, Text: e.Text()})
 	}
@@ -49,7 +51,8 @@ func (j Status) withUnfinished() Status {
 
 // addUnfinished adds a row for each entry to a job's detailed status. It prints each advice once.
 func (j Status) addUnfinished(add func(name string, c show.Cell)) {
-	list, advised := j.health.Unfinished(), map[string]bool{}
+	list := j.health.Unfinished()
+	advised := map[string]bool{}
 	for _, e := range list.Entries {
 		if e.Kind == health.KindUnfinished { // the rows of the job's state describe it
 			continue
@@ -60,7 +63,7 @@ func (j Status) addUnfinished(add func(name string, c show.Cell)) {
 			switch {
 			case !advised[step.Text]:
 				add("", show.Cell{Text: step.Text})
-			case i > 0:
+			case i > 0: // only the command that closes an entry follows its remedy
 				add("", show.Cell{Text: "Or close it:"})
 			}
 			add("", j.commandCell(step.Args))
@@ -102,6 +105,7 @@ func (j Status) unfinishedSummary() (c show.Cell) {
 	return c
 }
 
+// label summarizes the entries of one kind. It returns "" if the job's state already shows them.
 func (j Status) label(e health.Entry) string {
 	missed, _ := health.CountMissed(j.Missed)
 	switch {

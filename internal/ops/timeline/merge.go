@@ -24,7 +24,8 @@ func MergeContinuations(entries iter.Seq2[Entry, error], limit int) iter.Seq2[En
 		var tick []Entry
 		flush := func() bool {
 			for _, e := range tick {
-				if limit--; !yield(e, nil) || limit == 0 {
+				limit-- // a limit of 0 becomes negative, and never ends the loop
+				if !yield(e, nil) || limit == 0 {
 					return false
 				}
 			}
@@ -36,8 +37,10 @@ func MergeContinuations(entries iter.Seq2[Entry, error], limit int) iter.Seq2[En
 				yield(Entry{}, err)
 				return
 			}
-			if len(tick) > 0 && !tick[0].Detail.About().Tick.Equal(e.Detail.About().Tick) && !flush() {
-				return
+			if len(tick) > 0 && !tick[0].Detail.About().Tick.Equal(e.Detail.About().Tick) {
+				if !flush() {
+					return
+				}
 			}
 			tick = addRun(tick, e)
 		}
@@ -62,7 +65,7 @@ func addRun(tick []Entry, e Entry) []Entry {
 	if run.PartitionDone {
 		e.partitionsDone = 1
 	}
-	i := len(tick) - 1
+	i := len(tick) - 1 // the entry to merge with, or -1
 	for ; i >= 0; i-- {
 		if r, is := progressOf(tick[i]); is && r.RunsTick.Equal(run.RunsTick) && r.Forced == run.Forced {
 			break
@@ -77,7 +80,9 @@ func addRun(tick []Entry, e Entry) []Entry {
 		return slices.Insert(tick, 0, e)
 	}
 	sum, _ := progressOf(tick[i])
-	if run.Outcome == string(singleton.Completed) || sum.Outcome != string(singleton.Completed) && run.At.After(sum.At) {
+	// The merged entry shows the run that completed the tick, or else the newest run.
+	newestSoFar := sum.Outcome != string(singleton.Completed) && run.At.After(sum.At)
+	if run.Outcome == string(singleton.Completed) || newestSoFar {
 		sum, run = run, sum
 	}
 	sum.WorkedMS += run.WorkedMS
@@ -87,7 +92,8 @@ func addRun(tick []Entry, e Entry) []Entry {
 		counts[name] += n
 	}
 	sum.Counts = counts
-	tick[i].Detail, tick[i].By = sum, cmp.Or(tick[i].By, e.By)
+	tick[i].Detail = sum
+	tick[i].By = cmp.Or(tick[i].By, e.By)
 	tick[i].invocations++
 	tick[i].partitionsDone += e.partitionsDone
 	return tick

@@ -15,9 +15,19 @@ type requestCache struct {
 	requests map[string]events.ControlChanged // keyed by Lambda request ID
 }
 
+func newRequestCache(c *operator.Client) requestCache {
+	return requestCache{Client: c, requests: map[string]events.ControlChanged{}}
+}
+
+// asRequest returns an event if it records an operator's request for a manual run.
+func asRequest(d events.Detail) (events.ControlChanged, bool) {
+	request, is := d.(events.ControlChanged)
+	return request, is && request.Control == events.ControlRun
+}
+
 // remember caches d if d records an operator's request for a manual run.
 func (o requestCache) remember(d events.Detail) {
-	if request, is := d.(events.ControlChanged); is && request.Control == events.ControlRun && request.RequestID != "" {
+	if request, is := asRequest(d); is && request.RequestID != "" {
 		o.requests[request.RequestID] = request
 	}
 }
@@ -28,7 +38,7 @@ func (o requestCache) remember(d events.Detail) {
 func (o requestCache) entry(ctx context.Context, e history.Entry) (Entry, error) {
 	entry := Entry{Type: e.Detail.DetailType(), ID: e.EventID, Detail: e.Detail}
 	o.remember(e.Detail)
-	if request, is := e.Detail.(events.ControlChanged); is && request.Control == events.ControlRun && request.Outcome == "" {
+	if request, is := asRequest(e.Detail); is && request.Outcome == "" {
 		completed, err := o.withOutcome(ctx, request)
 		entry.Detail = completed
 		return entry, err
@@ -58,7 +68,10 @@ func (o requestCache) withOutcome(ctx context.Context, request events.ControlCha
 		}
 		if apart := run.Began.Sub(request.At).Abs(); apart < nearest {
 			nearest = apart
-			request.RequestID, request.Token, request.Outcome, request.Error = run.RequestID, run.Token, run.Outcome, run.Error
+			request.RequestID = run.RequestID
+			request.Token = run.Token
+			request.Outcome = run.Outcome
+			request.Error = run.Error
 		}
 	}
 	return request, err
@@ -82,7 +95,7 @@ func (o requestCache) requestFor(ctx context.Context, run events.Detail) (found 
 	for _, e := range near {
 		o.remember(e.Detail)
 		// The record has no request ID if the caller did not wait for the response.
-		if request, is := e.Detail.(events.ControlChanged); is && request.Control == events.ControlRun && request.RequestID == "" && request.Tick.Equal(h.Tick) {
+		if request, is := asRequest(e.Detail); is && request.RequestID == "" && request.Tick.Equal(h.Tick) {
 			found = request
 		}
 	}
@@ -99,7 +112,7 @@ func ManualRequest(ctx context.Context, c *operator.Client, runs ...events.Detai
 		if run.About().Token == 0 {
 			continue
 		}
-		request, err := requestCache{c, map[string]events.ControlChanged{}}.requestFor(ctx, run)
+		request, err := newRequestCache(c).requestFor(ctx, run)
 		if err != nil {
 			return nil, err
 		}

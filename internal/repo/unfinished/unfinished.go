@@ -68,7 +68,8 @@ func example(kind health.Kind) Example {
 	case health.KindIgnoredError:
 		e.Lock.Ignored = &control.IgnoredError{Tick: Tick, At: Tick, Err: "no connection"}
 	case health.KindSkippedItems:
-		e.Lock.Skipped, e.Lock.SkippedTotal = []events.SkippedItem{{Tick: Tick, Key: "ann", Reason: "invalid address"}}, 1
+		e.Lock.Skipped = []events.SkippedItem{{Tick: Tick, Key: "ann", Reason: "invalid address"}}
+		e.Lock.SkippedTotal = 1
 	default:
 	}
 	e.Job = catalog.FromManifest(described)

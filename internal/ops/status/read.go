@@ -1,0 +1,118 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/deadletter"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/suggest"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// A reading is a job's status, with the errors of its requests.
+type reading struct {
+	status   Status
+	lockErr  error // the other fields are zero
+	countErr error // from counting the dead letters
+	dueErr   error // from finding the due times
+}
+
+// Read returns the state of each job, and warnings about optional data that it could not
+// read. It fails if a lock cannot be read.
+func Read(ctx context.Context, c *operator.Client, jobs []health.Job) ([]Status, []string, error) {
+	readings := wait.Each(jobs, operator.ConcurrentReads, func(_ int, j health.Job) reading { return readJob(ctx, c, j) })
+	all := make([]Status, len(jobs))
+	alone := make([]health.Report, len(jobs))
+	for i, r := range readings {
+		if err := cmp.Or(ctx.Err(), r.lockErr); err != nil {
+			return nil, nil, err
+		}
+		all[i] = r.status
+		alone[i] = r.status.health
+	}
+	for i, r := range c.WithUpstream(ctx, jobs, alone) {
+		all[i] = all[i].withHealth(r)
+	}
+	if c.Stack == "" {
+		suggestNames(ctx, c, all)
+	}
+	for i := range all {
+		all[i].Health = all[i].level().String()
+	}
+	warnings := slices.Concat(jobWarnings(jobs, all), windowWarnings(jobs, c.Now()), readWarnings(readings))
+	return all, warnings, nil
+}
+
+// readJob reads a job's status, but ignores its upstream jobs. An invalid lock item is a state, not an error.
+func readJob(ctx context.Context, c *operator.Client, j health.Job) reading {
+	state, err := c.Look(ctx, j.Spec.Name)
+	broken, isBroken := errors.AsType[*lockkit.NotALockError](err)
+	if err != nil && !isBroken {
+		return reading{lockErr: err}
+	}
+	j = j.WithLockError(err)
+	due, err := c.DueTimes(ctx, j, state)
+	now := c.Now()
+	report, _ := c.AssessAlone(ctx, j, state, &due, now)
+	r := reading{status: statusOf(j, report, due.Next(now), now), dueErr: errors.Join(err, due.Unknown)}
+	if isBroken {
+		r.status.State = "broken"
+		r.status.Faults = []string{broken.Error()}
+	} else if r.status.State == "running" && c.HolderResponded(ctx, j, state) {
+		r.status.State = "dead"
+	}
+	if j.Failed != "" || j.Undelivered != "" {
+		r.status.Letters, r.countErr = deadletter.Count(ctx, c.AWS, j)
+	}
+	return r
+}
+
+// suggestNames sets [Status.Near] for the jobs that have no lock item. It scans the table at most once.
+func suggestNames(ctx context.Context, c *operator.Client, all []Status) {
+	names := sync.OnceValue(func() []string { return c.Suggest.Names(ctx) })
+	for i := range all {
+		if all[i].State == "new" {
+			all[i].Near = suggest.Closest(all[i].Job, names())
+		}
+	}
+}
+
+// jobWarnings names the jobs whose protection or health cannot be verified.
+func jobWarnings(jobs []health.Job, all []Status) (warnings []string) {
+	for i, j := range jobs {
+		r := all[i].health
+		if r.HistoryUnread != nil {
+			warnings = append(warnings, j.Name()+" has no completed tick, so it is overdue unless its lock item was deleted. Only the history can tell: "+r.HistoryUnread.Error())
+		}
+		if j.Found != nil && j.Found.Unverified(r.Lock) != "" {
+			warnings = append(warnings, j.Found.Unverified(r.Lock))
+		}
+	}
+	return warnings
+}
+
+// readWarnings reports only the first error of each kind, because all jobs usually fail for the same reason.
+func readWarnings(readings []reading) (warnings []string) {
+	var countErr, dueErr, missedErr error
+	for _, r := range readings {
+		countErr = cmp.Or(countErr, r.countErr)
+		dueErr = cmp.Or(dueErr, r.dueErr)
+		missedErr = cmp.Or(missedErr, r.status.health.MissedUnread)
+	}
+	if countErr != nil {
+		warnings = append(warnings, "cannot count dead letters: "+countErr.Error())
+	}
+	if dueErr != nil {
+		warnings = append(warnings, "some next due times are unknown: "+dueErr.Error())
+	}
+	if missedErr != nil {
+		warnings = append(warnings, "missed ticks are unknown: "+missedErr.Error())
+	}
+	return warnings
+}
