@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -8,7 +9,7 @@ import (
 	"testing"
 )
 
-var alarmDescription = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
+var alarmDescription = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test --region REGION (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
 
 func TestAlarmsLinkToRunbook(t *testing.T) {
 	runbook, err := os.ReadFile("../../docs/operations.md")
@@ -24,7 +25,7 @@ func TestAlarmsLinkToRunbook(t *testing.T) {
 		if r.Type != "AWS::CloudWatch::Alarm" {
 			continue
 		}
-		description, _ := r.Properties["AlarmDescription"].(string)
+		description := descriptionOf(r.Properties)
 		found := alarmDescription.FindStringSubmatch(description)
 		if found == nil {
 			t.Errorf("%s: description %q does not match the pattern", id, description)
@@ -74,4 +75,17 @@ func TestObserverMonitorsEveryJob(t *testing.T) {
 		`"schedules":{"cache-refresh":"","nightly-report":"","order-sweeper":""},"time":"<aws.scheduler.scheduled-time>"}`; input != want {
 		t.Errorf("observer input:\n%s, want\n%s", input, want)
 	}
+}
+
+// descriptionOf returns an alarm's description, with REGION in place of the stack's Region.
+func descriptionOf(alarm map[string]any) string {
+	var text strings.Builder
+	join := alarm["AlarmDescription"].(map[string]any)["Fn::Join"].([]any)
+	for _, part := range join[1].([]any) {
+		if ref, is := part.(map[string]any); is && ref["Ref"] == "AWS::Region" {
+			part = "REGION"
+		}
+		fmt.Fprint(&text, part)
+	}
+	return text.String()
 }

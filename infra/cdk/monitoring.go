@@ -36,7 +36,7 @@ type MonitoringProps struct {
 	// kms:Decrypt and kms:GenerateDataKey*. The alias/aws/sns key cannot be used.
 	Topic awssns.ITopic
 	// Command is the command prefix in alarm descriptions. The default is "solotick --stack
-	// NAME", which requires [NewManifest] in the same stack.
+	// NAME --region REGION", which requires [NewManifest] in the same stack.
 	Command string
 	// Shared makes the observer publish to Topic when a job starts failing, becomes overdue or
 	// recovers. It requires Topic and an Observer with a Bus.
@@ -85,7 +85,8 @@ func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps
 		return nil, err
 	}
 	if p.Command == "" {
-		p.Command = "solotick --stack " + *awscdk.Stack_Of(scope).StackName()
+		stack := awscdk.Stack_Of(scope)
+		p.Command = "solotick --stack " + *stack.StackName() + " --region " + *stack.Region() // a token, which must not be quoted
 	}
 	m = &Monitoring{Construct: constructs.NewConstruct(scope, jsii.String(id)), topic: p.Topic, command: p.Command}
 	if p.Shared {

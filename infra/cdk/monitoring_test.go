@@ -2,6 +2,7 @@ package cdk_test
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -10,7 +11,6 @@ import (
 
 	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
-	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
 	"github.com/solotick/solotick/internal/ops/logfilter"
@@ -26,8 +26,8 @@ func TestAlarmsIncludeCommandAndRunbook(t *testing.T) {
 	var names []string
 	for id, r := range w.resources("AWS::CloudWatch::Alarm") {
 		p := r["Properties"].(map[string]any)
-		description, _ := p["AlarmDescription"].(string)
-		if !strings.Contains(description, "solotick --stack stack why report.") || !strings.Contains(description, "Runbook: https://") {
+		description := descriptionOf(p)
+		if !strings.Contains(description, "solotick --stack stack --region REGION why report.") || !strings.Contains(description, "Runbook: https://") {
 			t.Errorf("%s: description = %q, want a command and a runbook link", id, description)
 		}
 		if p["AlarmActions"] == nil {
@@ -59,8 +59,8 @@ func TestAlarmCommandQuotesJobName(t *testing.T) {
 		t.Fatal(err)
 	}
 	for id, r := range w.resources("AWS::CloudWatch::Alarm") {
-		description, _ := r["Properties"].(map[string]any)["AlarmDescription"].(string)
-		if !strings.Contains(description, "Run: solotick --stack stack why 'Lohn & Gehalt'.") {
+		description := descriptionOf(r["Properties"].(map[string]any))
+		if !strings.Contains(description, "Run: solotick --stack stack --region REGION why 'Lohn & Gehalt'.") {
 			t.Errorf("%s: description = %q, want a quoted job name", id, description)
 		}
 	}
@@ -123,7 +123,7 @@ func TestOverdueAlarmWithObserverIgnoresSchedule(t *testing.T) {
 		t.Errorf("alarms %v", got)
 	}
 	w.has("AWS::CloudWatch::Alarm", map[string]any{
-		"AlarmDescription":  assertions.Match_StringLikeRegexp(jsii.String("30 minutes")),
+		"AlarmDescription":  map[string]any{"Fn::Join": []any{"", assertions.Match_ArrayWith(&[]any{assertions.Match_StringLikeRegexp(jsii.String("30 minutes"))})}},
 		"EvaluationPeriods": 1, "TreatMissingData": "breaching", "ComparisonOperator": "LessThanThreshold",
 	})
 }
@@ -182,4 +182,17 @@ func TestNewMonitoringRequiresJobs(t *testing.T) {
 			t.Errorf("%+v: %v", p, err)
 		}
 	}
+}
+
+// descriptionOf returns an alarm's description, with REGION in place of the stack's Region.
+func descriptionOf(alarm map[string]any) string {
+	var text strings.Builder
+	join := alarm["AlarmDescription"].(map[string]any)["Fn::Join"].([]any)
+	for _, part := range join[1].([]any) {
+		if ref, is := part.(map[string]any); is && ref["Ref"] == "AWS::Region" {
+			part = "REGION"
+		}
+		fmt.Fprint(&text, part)
+	}
+	return text.String()
 }
