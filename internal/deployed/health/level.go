@@ -24,7 +24,7 @@ const (
 // String returns the word that `solotick status` and the web UI show.
 func (l Level) String() string {
 	return [...]string{
-		0:          "unknown",
+		Unknown:    "unknown",
 		Blocked:    "blocked",
 		Overdue:    "overdue",
 		Failing:    "failing",
