@@ -3,6 +3,18 @@
 //
 // It finds recurring EventBridge rules and schedules whose target is a function. It does not find
 // one-time schedules, universal targets, or triggers in other services or accounts.
+//
+// # One-time schedules
+//
+// Each schedule takes a request to read. Commands therefore stop at a function's 500th one-time
+// schedule, and can miss a recurring schedule. Name the function in the command to read them all.
+//
+// # Denied Decrypt events in CloudTrail
+//
+// If your KMS key encrypts a function's variables, CloudTrail can record a denied Decrypt request
+// by the observer at every check. To exclude those events from an alarm, add this to its filter:
+//
+//	&& ($.eventName != "Decrypt" || $.userIdentity.arn != "*/solotick-observer")
 package discovery
 
 import (

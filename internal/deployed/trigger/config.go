@@ -7,6 +7,17 @@
 // CDK construct set that name.
 //
 // The same rules apply to Go functions that use the installation; see [LoadGo].
+//
+// # Modified and forwarded events
+//
+// The default event of a rule or schedule must arrive unchanged. If it has extra fields or a
+// nonempty detail, it gets a separate lock. It is then neither deduplicated nor paused.
+//
+// If a function invokes itself with its own event, that event can be skipped as a duplicate. Change
+// the event first. If it has a tick field, remove that field. Otherwise add any field.
+//
+// Two events of one rule count as the same tick if they are less than 30 seconds apart, because AWS
+// does not say whether a repeated event keeps its time.
 package trigger
 
 import (
