@@ -112,3 +112,32 @@ func TestWhyOffersNoRunDueForTickBeforeItsSchedule(t *testing.T) {
 		}
 	})
 }
+
+func TestRerunAfterLockDeletionMakesNoCompletedTickMissed(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+		f.Fails = true
+		s.PassTicks(f, 2)
+		f.Fails = false
+		s.PassTicks(f, 2)
+		s.DeleteLock(f)
+		s.Want(exitOK, "run export --from 03:00 --to 04:00 --force")
+		s.Pass(12 * time.Minute)
+		s.Want(exitOK, "why export", "Nothing to do.")
+		s.PassTicks(f, 1)
+		s.Want(exitOK, "why export", "Nothing to do.")
+	})
+}
+
+func TestPausedTickAsksToCheckLogIfRetryMayHaveBypassedLock(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+		s.Want(exitOK, "pause export --reason repair")
+		s.Until(s.NextDue(f, time.Now()))
+		s.Want(exitOK, "resume export")
+		for _, f.Bypass = range []bool{true, false} {
+			s.Deploy(f)
+			s.Pass(12 * time.Minute)
+		}
+		s.PassTicks(f, 1)
+		s.Want(exitOK, "status export --check", "before a pause ended", "check the log first")
+	})
+}

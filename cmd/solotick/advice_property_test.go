@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/simulation"
@@ -106,7 +107,16 @@ func (o *onCall) mayStayMissing(d simulation.Due) bool {
 	wasOff := d.Off && !o.plan.catchesUp()
 	skipExpired := o.dueDuring(d.At, "bad item") && age > simulation.Day
 	errorExpired := o.dueDuring(d.At, "ignore") && age > 7*simulation.Day
-	return wasOff || skipExpired || errorExpired || o.mayBeUnseen(d)
+	return wasOff || skipExpired || errorExpired || o.mayHaveExpired(d) || o.mayBeUnseen(d)
+}
+
+// mayHaveExpired is the exemption for a missed tick that a completion passed at least 30 days ago.
+func (o *onCall) mayHaveExpired(d simulation.Due) bool {
+	passedLongAgo := func(later simulation.Due) bool {
+		old := later.At.After(d.At) && time.Since(later.At) >= health.MissedRetention
+		return old && o.isDone(later) && !o.dueDuring(later.At, unlocked...)
+	}
+	return !o.plan.catchesUp() && slices.ContainsFunc(o.Dues(o.job), passedLongAgo)
 }
 
 // mayBeUnseen is the exemption for a tick that has no stored event, and that no check saw overdue before

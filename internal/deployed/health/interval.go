@@ -109,7 +109,8 @@ func markBypassedRetries(ticks tickList) {
 	}
 }
 
-// markMissingRetries marks the failed ticks that have fewer recorded attempts than Lambda makes by default.
+// markMissingRetries marks the failed and rejected ticks that have fewer recorded attempts than Lambda makes
+// by default.
 func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
 	type attempt struct {
 		tick int   // an index of ticks
@@ -129,7 +130,8 @@ func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
 		}
 	}
 	for i, m := range ticks {
-		ticks[i].retryMissing = m.cause == CauseFailed && attempts[i] <= job.MaxRetries
+		delivered := m.cause == CauseFailed || attempts[i] > 0
+		ticks[i].retryMissing = delivered && attempts[i] <= job.MaxRetries
 	}
 }
 

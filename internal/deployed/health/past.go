@@ -87,9 +87,24 @@ func endedRuns(entries []history.Entry) (runs []events.RunEnded) {
 }
 
 // CompletionQuery returns the history that [Report.WithCompletions] needs. It reports false unless the
-// job seems overdue although its lock item has no completed tick, as after that item was deleted.
+// lock item may have been deleted, and so may have forgotten completed ticks.
 func (r Report) CompletionQuery() (_ history.Query, needed bool) {
-	return history.Query{Limit: 100}, !r.Overdue.IsZero() && r.Done.IsZero() && r.Lock.Chain == nil
+	overdueWithoutCompletion := !r.Overdue.IsZero() && r.Done.IsZero() && r.Lock.Chain == nil
+	return history.Query{Limit: 100}, overdueWithoutCompletion || r.reranOldTick()
+}
+
+// reranOldTick reports whether the last run was for a tick up to Done, although a newer tick was already
+// due. On a new lock item, such a rerun sets the completed tick back. It is false for a job that catches up.
+func (r Report) reranOldTick() bool {
+	run := r.Lock.Prev
+	if !r.TracksMissed() || r.times == nil || run == nil {
+		return false
+	}
+	if run.Tick.IsZero() || run.Tick.After(r.Done) {
+		return false
+	}
+	next := r.times.Schedule.From(r.Done).Next(r.Done)
+	return !next.IsZero() && run.Started.Sub(next) > time.Minute
 }
 
 // WithCompletions counts the job's ticks from the newest completion in the history.

@@ -16,7 +16,7 @@ type missedTick struct {
 	// run could not reach the lock, so a bypass may have followed before its retry.
 	blocked bool
 	waived  bool // an operator has skipped the tick
-	// retryMissing reports that the tick failed, and that the history lacks some of Lambda's attempts. They
+	// retryMissing reports that the history has fewer attempts of the tick than Lambda makes. The others
 	// may have run without the lock, if the function was deployed in between.
 	retryMissing bool
 }
