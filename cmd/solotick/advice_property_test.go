@@ -48,7 +48,8 @@ type onCall struct {
 	warned map[time.Time]bool // due times whose repeat the advice announced
 	// listDropped reports that the latest why said that its list lacks older entries.
 	listDropped bool
-	triedFleet  bool // the operator has preferred run --due once
+	triedFleet  bool     // the operator has preferred run --due once
+	remedies    []string // the commands that have run
 }
 
 func (o *onCall) play() {
@@ -315,6 +316,9 @@ func (o *onCall) followAlert(m simulation.Message) {
 		switch {
 		case strings.HasPrefix(line, "If NEW_JOB replaces"): // no plan renames its job
 			return
+		case step.has("--skipped") && slices.Contains(o.remedies, step.Command): // a second retry must be rejected
+			o.run(step, exitFailed)
+			text = ""
 		case step.isRemedy():
 			if !o.closeWhatRan(step) && !o.promptWarns(step) {
 				o.run(step, exitOK)
@@ -401,6 +405,7 @@ func (o *onCall) run(step adviceStep, codes ...int) {
 	if !step.isRemedy() {
 		return
 	}
+	o.remedies = append(o.remedies, step.Command)
 	o.Pass(time.Minute)
 	if undone := slices.DeleteFunc(o.duesOf(step), o.isDone); len(undone) > 0 {
 		o.Errorf("%s: did not do the work of %v", step.Command, undone)
