@@ -21,7 +21,7 @@ func (e Evidence) AddTo(r health.Report) health.Report {
 	if _, needed := r.CompletionQuery(); needed {
 		r = r.WithCompletions(e.Completions)
 	}
-	if _, unanswered := r.CompletionQuery(); unanswered && e.HistoryUnread != nil {
+	if _, unanswered := r.CompletionQuery(); unanswered && r.Done.IsZero() && e.HistoryUnread != nil {
 		r = r.WithoutCompletions(e.HistoryUnread)
 	}
 	return r.WithLedger(e.Ledger).WithClosures(e.Closures)
