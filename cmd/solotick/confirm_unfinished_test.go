@@ -13,7 +13,7 @@ func TestPromptsPresentEveryKindOfEntry(t *testing.T) {
 	for _, e := range unfinished.Examples(t) {
 		want := func(prompt, got, text string) {
 			if text == "" || !strings.Contains(got, text) {
-				t.Errorf("the prompt of run %s does not present the kind %q: %s", prompt, e.Entry.Kind, got)
+				t.Errorf("the prompt of run %s does not present the kind %d (%s): %s", prompt, e.Entry.Kind, e.Entry.Kind, got)
 			}
 		}
 		tick := []time.Time{e.Entry.Last}

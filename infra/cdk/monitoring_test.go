@@ -1,8 +1,8 @@
 package cdk_test
 
 import (
-	"errors"
 	"fmt"
+	"errors"
 	"maps"
 	"os"
 	"slices"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
+	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
 	"github.com/solotick/solotick/internal/ops/logfilter"
