@@ -1,8 +1,8 @@
 package cdk_test
 
 import (
-	"fmt"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
