@@ -38,4 +38,19 @@
 //
 // The lock table cannot have replicas. Replication is asynchronous, so two Regions could grant
 // the same lock.
+//
+// # Observer in a VPC
+//
+// If the observer runs in a VPC, give it routes to:
+//
+//   - DynamoDB and SNS, to store the history and send alerts
+//   - EventBridge and Lambda, to publish alert events
+//   - Lambda and Parameter Store, to continue long jobs
+//   - Scheduler, to report disabled schedules and start undelivered ticks
+//
+// # Overdue alarm without an observer
+//
+// If [NewMonitoring] gets no Observer, a job's overdue alarm reads the job's logs. It fires if no run
+// completes for the longest time between two ticks, plus the grace period. CloudWatch evaluates at
+// most seven days, so a job whose ticks can be over six days apart gets no such alarm.
 package cdk

@@ -4,6 +4,9 @@
 //
 // # Ignored values
 //
+// A custom endpoint overrides the FIPS and dual-stack settings. In a function, solotick's AWS clients
+// never use a profile or the instance metadata service.
+//
 // An adopted function can have variables that are meant for its own code. Some invalid values
 // therefore do not fail a run:
 //

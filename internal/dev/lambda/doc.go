@@ -37,4 +37,10 @@
 // The runner is the process that hosts the [Service]. If the runner dies on Linux, the kernel
 // kills the functions but not their descendants. On macOS, a function exits when its next
 // Runtime API call fails, or on SIGHUP if it is frozen. Other systems are not supported.
+//
+// # Functions that invoke functions
+//
+// A local function can invoke itself. Under solotick up, it can also invoke another job. The command
+// solotick invoke waits for asynchronous invocations, and exits with 1 if one fails every attempt.
+// Unlike Lambda, solotick does not stop a recursive loop.
 package lambda

@@ -1,3 +1,6 @@
 // Package cost holds the data behind docs/cost.md. Its tests calculate the page's tables from
 // request counts and list prices, and fail if the page differs. Run `make docs` to update it.
+//
+// The overlap figures assume that the holder uses lockkit. If it uses another lock library, each
+// waiting run needs one or two more reads.
 package cost
