@@ -141,3 +141,14 @@ func TestPausedTickAsksToCheckLogIfRetryMayHaveBypassedLock(t *testing.T) {
 		s.Want(exitOK, "status export --check", "before a pause ended", "check the log first")
 	})
 }
+
+func TestRunDueOmitsTickThatDeletedLockMayHaveCompleted(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+		s.Copies = simulation.LoseEvents
+		s.PassTicks(f, 1)
+		s.Copies = nil
+		s.DeleteLock(f)
+		s.Want(exitOK, "run --due", "lock item was deleted", "1 not run")
+		wantDoneOnce(s, f)
+	})
+}

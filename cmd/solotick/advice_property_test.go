@@ -156,7 +156,9 @@ func (o *onCall) mayRepeat(d simulation.Due) bool {
 // entries from a pause or a skip.
 func (o *onCall) mayLookHealthy(d simulation.Due) bool {
 	skipped := o.anyPeriod(func(p faultPeriod) bool { return d.At.After(p.doneBefore) && !d.At.After(p.doneAfter) }, "skip")
-	return skipped || o.dueDuring(d.At, "pause")
+	// If the first attempts left no record, the only evidence is that the pause rejected Lambda's retry.
+	retryPaused := o.dueDuring(d.At, "init", "outage") && o.dueDuring(d.At.Add(3*time.Minute), "pause")
+	return skipped || retryPaused || o.dueDuring(d.At, "pause")
 }
 
 // mayBeDropped is the exemption for evidence that has expired, because the limit of newer skipped items or

@@ -122,14 +122,18 @@ func (d DueTick) verified(ctx context.Context, c *operator.Client, lock control.
 		d.Reason, d.Text = "closed", "the tick was closed by "+closure.By
 		return d, nil
 	}
-	var ran bool
+	var recorded time.Time
 	var historyErr error
 	if health.LastStart(lock).IsZero() { // the lock item may have been deleted since the tick ran
-		ran, historyErr = historyHasRun(ctx, c, d.job, first)
+		recorded, historyErr = newestLockedTick(ctx, c, d.job)
 	}
-	if ran {
+	text := doubt(d.job, lock, first, historyErr)
+	switch {
+	case !recorded.Before(first):
 		d.Reason, d.Text = "attempted", "the history shows a run of the tick, although the lock does not"
-	} else if text := doubt(d.job, lock, first, historyErr); text != "" {
+	case !recorded.IsZero(): // the event of the tick's run may be lost
+		d.Reason, d.Text = "unverified", "its lock item was deleted, so the tick may have run: check the log"
+	case text != "":
 		d.Reason, d.Text = "unverified", text
 		d.offered = true
 	}
@@ -151,24 +155,25 @@ func unexpected(j health.Job, r health.Report, watched history.Watched, tick tim
 	return "", ""
 }
 
-// historyHasRun reports whether a run of a tick, or of a later tick, has acquired the lock.
-func historyHasRun(ctx context.Context, c *operator.Client, j health.Job, tick time.Time) (bool, error) {
+// newestLockedTick returns the newest tick in the history whose run has acquired the lock, or zero.
+func newestLockedTick(ctx context.Context, c *operator.Client, j health.Job) (newest time.Time, _ error) {
 	if c.History == nil {
-		return false, errors.New("the table has no history")
+		return newest, errors.New("the table has no history")
 	}
-	entries, err := c.History.List(ctx, j.Spec.Name, history.Query{From: tick, Limit: 100})
-	acquired := func(e history.Entry) bool {
-		h := e.Detail.About()
-		return h.Token > 0 && !h.Tick.Before(tick)
+	entries, err := c.History.List(ctx, j.Spec.Name, history.Query{Limit: 100})
+	for _, e := range entries {
+		if h := e.Detail.About(); h.Token > 0 && h.Tick.After(newest) {
+			newest = h.Tick
+		}
 	}
-	return slices.ContainsFunc(entries, acquired), err
+	return newest, err
 }
 
 // rollout is how long a function can still run its old code after a deployment has started.
 const rollout = time.Minute
 
 // doubt says why a tick may have run without the lock, or returns "". The historyErr argument is the
-// error of [historyHasRun].
+// error of [newestLockedTick].
 func doubt(j health.Job, lock control.State, tick time.Time, historyErr error) string {
 	started := health.LastStart(lock)
 	// Lambda starts the layer's wrapper before any code, so the configuration alone proves the lock.
