@@ -16,6 +16,9 @@
 // If a function invokes itself with its own event, that event can be skipped as a duplicate. Change
 // the event first. If it has a tick field, remove that field. Otherwise add any field.
 //
+// A scheduled event with the field "force": true is a forced rerun, so it runs even if its tick has
+// completed. Do not put that field in a trigger's input.
+//
 // Two events of one rule count as the same tick if they are less than 30 seconds apart, because AWS
 // does not say whether a repeated event keeps its time.
 package trigger
