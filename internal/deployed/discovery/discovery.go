@@ -4,6 +4,12 @@
 // It finds recurring EventBridge rules and schedules whose target is a function. It does not find
 // one-time schedules, universal targets, or triggers in other services or accounts.
 //
+// # Large accounts
+//
+// Each observer check searches for up to three minutes. The next check continues an unfinished
+// search, and known jobs stay monitored meanwhile. The observer alarm fires if a search needs over six
+// checks. We estimate that this happens at 14,000 adopted functions with schedules, or 5,000 with aliases.
+//
 // # One-time schedules
 //
 // Each schedule takes a request to read. Commands therefore stop at a function's 500th one-time
