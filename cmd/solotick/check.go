@@ -39,7 +39,9 @@ any customer managed key of the table or the functions' variables.
     A wrapped function on a provided.* runtime is never invoked.
   - Role checks use the IAM policy simulator, which ignores resource policies.
     If a service control policy denies an action, the check is not tried.
-  - The two-tables check is skipped if your role allows more than --policy does.
+  - The check named two-tables verifies that a role limited to one lock can
+    write to a second table in a transaction. It is not tried if your role can
+    access other locks. To run it, use the policy that --policy prints.
   - The names of temporary resources start with solotick-check.
 
 With --canary, the command tests the installation instead, in about ten minutes.

@@ -69,6 +69,8 @@ const aboutLocalLimits = `Templates:
     the wrapper or have a --command.
   - A function's name selects all of its jobs. The invoke command then starts
     each job from the seed data.
+  - If FunctionName is missing or is an expression, the job is named after the
+    function's logical ID.
   - The job Cleanup/Nightly sees the function name Cleanup-Nightly.
   - The "after" setting takes the deployed name.
   - A template may expand to 1 MiB per string and 64 MiB in total.
@@ -91,13 +93,25 @@ Runs:
   - Settings, variables and new tables reload with the code. Restart after you
     change a flag or a table's key. A run in progress keeps its binary.
   - After the computer sleeps, each job receives only its newest tick.
+  - Unlike on AWS, the observer does not start a long job's tick if the job's
+    trigger fails to fire.
   - --speed does not change leases, shortens the history, and reports no missed
     ticks. A function that keeps its triggers runs at most one tick per second.
   - A job's fencing tokens keep increasing between commands. That does not apply
     to locks that a handler acquires itself.
   - A table keeps its items if you change its indexes or remove it from the
-    schema. You can delete the binaries in solotick/programs in your user cache
-    directory.
+    schema. Changing its key resets the table to the seed data.
+  - Tables are saved under solotick/tables in your user cache directory, and
+    binaries under solotick/programs. You can delete the binaries.
+  - If another "solotick up" is already running in the project, the new session
+    uses temporary tables that start from the seed data.
+  - With DYNAMODB_ENDPOINT, --items and --fresh have no effect.
+  - --profile cannot forward uploads with chunked signatures. solotick ignores
+    AWS_PROFILE, and solotick.flags cannot set a profile.
+  - To debug binaries that you pass with --functions, build them without
+    -ldflags=-s, which strips their symbols.
+  - A date range that you run from the web UI does not appear in the output of
+    "solotick status" or "solotick history".
   - A log file holds 8 MB and is rotated once. A line holds 64 KB, or 16 KB in
     the web UI. The web UI keeps a run's first 100 and last 900 lines, up to
     256 KB, and a job's last 20 runs, up to 2 MB.`
