@@ -31,9 +31,10 @@ exit code is 1 if a check fails. It is 2 if no check could run, or if throttling
 or another transient error prevented a check.
 
 The command first lists the permissions that it uses. If a permission is
-missing, only the checks that need it are skipped. --policy prints them as an
-IAM policy, which needs --split from about four jobs. Also allow kms:Decrypt on
-any customer managed key of the table or the functions' variables.
+missing, only the checks that need it are skipped. --policy prints the
+permissions as an IAM policy. With about four jobs or more, that policy exceeds
+IAM's size limit, so add --split. If your own KMS key encrypts the table or the
+functions' variables, also allow kms:Decrypt on that key.
 
   - A function is invoked only if it matches the stack and has completed a tick.
     A wrapped function on a provided.* runtime is never invoked.
