@@ -51,7 +51,8 @@ the layer, triggers, continuations, takeover and alerts.
 It touches none of your functions, and sends nothing to the alert topic. It
 needs credentials that can create IAM roles. Each result is "passed", "failed"
 or "not tried", with a remedy. The --json output then has no account IDs, ARNs
-or error messages, so you can paste it into a bug report.
+or error messages, so you can paste it into a bug report. If you kill the
+command, the next canary deletes the sample functions.
 
 With --test-alert, the command runs no checks. The observer instead sends a test
 alert for each JOB. The alert goes to the SNS topic, and to the event bus with

@@ -111,7 +111,10 @@ Runs:
   - To debug binaries that you pass with --functions, build them without
     -ldflags=-s, which strips their symbols.
   - A date range that you run from the web UI does not appear in the output of
-    "solotick status" or "solotick history".
+    "solotick status" or "solotick history". Scheduled runs wait until the range
+    is done, because both use the same tables.
+  - A Go binary must reach solotick.Start within five seconds. The same limit
+    applies to a Wrap function that calls solotick.Table, URL or Text.
   - A log file holds 8 MB and is rotated once. A line holds 64 KB, or 16 KB in
     the web UI. The web UI keeps a run's first 100 and last 900 lines, up to
     256 KB, and a job's last 20 runs, up to 2 MB.`
