@@ -34,7 +34,8 @@ type Notice struct {
 	Flags  []string  `json:"-"` // flags of the run command that does the missing work
 }
 
-// Notices returns the work left, oldest first, followed by the ignored errors.
+// Notices returns the work left, followed by the ignored errors, each oldest first. It omits work that is left
+// because an operator skipped the tick.
 func (l List) Notices() []Notice {
 	var left, ignored []Notice
 	for _, e := range slices.Backward(l.All()) {
@@ -55,43 +56,48 @@ func (e Entry) Notice() Notice {
 	return Notice{Kind: kinds[e.Kind], Tick: e.Last, At: e.At, Text: e.Text(), Since: e.Since, Advice: e.Advice(), Flags: e.Remedy.Flags()}
 }
 
-// Dropped describes the gap of a job with After, if its CatchUp limit may have caused that gap. The
-// lock item does not store the cause. Notice.At is set if the limit matches the last completed tick,
-// and otherwise the gap may also be an operator's.
+// Dropped describes the gap of a job with After, if its CatchUp limit may have caused that gap. The lock item
+// does not store the cause, so Dropped rules out the other causes that it can recognize.
+//
+// Notice.At is set only if the limit is the certain cause: the last run completed its tick, and the gap
+// reaches that run's limit. Otherwise an operator may have skipped a tick, and the text says so.
 func (r Report) Dropped() (_ Notice, found bool) {
-	s := r.Lock
-	g := s.Gap
+	lock := r.Lock
+	gap := lock.Gap
 	limit := r.job.Spec.CatchUp
-	if r.job.Spec.After == "" || limit <= 0 || g == nil || g.From.IsZero() {
+	if r.job.Spec.After == "" || limit <= 0 || gap == nil || gap.From.IsZero() {
 		return Notice{}, false
 	}
-	cutoff := s.Tick.Add(-limit) // the last run covered no earlier time
-	if !g.From.Before(cutoff.Add(-time.Second)) {
+	cutoff := lock.Tick.Add(-limit)                                 // the last run covered no earlier time
+	startsBeforeCutoff := gap.From.Before(cutoff.Add(-time.Second)) // stored gaps are rounded to seconds
+	if !startsBeforeCutoff {
 		return Notice{}, false
 	}
-	ran := s.Prev != nil && s.Prev.Tick.Equal(s.Tick) && s.Prev.Outcome == string(singleton.Completed)
-	if !ran && !g.To.Before(s.Tick) { // an operator has skipped the tick
+	completedByRun := lock.Prev != nil && lock.Prev.Tick.Equal(lock.Tick) && lock.Prev.Outcome == string(singleton.Completed)
+	reachesLastTick := !gap.To.Before(lock.Tick)
+	if !completedByRun && reachesLastTick { // an operator has skipped the tick
 		return Notice{}, false
 	}
-	if leftWorkAt(s, g.To) { // see [KindWorkLeft]
+	if leftWorkAt(lock, gap.To) { // see [KindWorkLeft]
 		return Notice{}, false
 	}
-	n := Notice{
-		Kind: DroppedData, Since: g.From, Tick: g.To, Flags: rerunFlags(g.To),
+	notice := Notice{
+		Kind: DroppedData, Since: gap.From, Tick: gap.To, Flags: rerunFlags(gap.To),
 		Advice: "Raise or remove CatchUp, so that it covers the upstream jobs' longest interval or outage. This run covers the missing time:",
 	}
 	cause := "or a tick was skipped"
-	if ran && !g.To.Before(cutoff) {
-		n.At = s.Prev.Ended
+	reachesCutoff := !gap.To.Before(cutoff)
+	if completedByRun && reachesCutoff {
+		notice.At = lock.Prev.Ended
 		cause = "so upstream data was dropped"
 	}
-	n.Text = fmt.Sprintf("no run covered the time from %s to %s: it was older than the job's CatchUp of %s, %s", formatTime(g.From), formatTime(g.To), limit, cause)
-	return n, true
+	notice.Text = fmt.Sprintf("no run covered the time from %s to %s: it was older than the job's CatchUp of %s, %s", formatTime(gap.From), formatTime(gap.To), limit, cause)
+	return notice, true
 }
 
 // EndsInGap reports whether the last completed tick was skipped, or completed with work left.
 func EndsInGap(s control.State) bool {
-	skipped := s.Gap != nil && !s.Gap.To.Before(s.Tick)
+	skipped := s.Gap != nil && !s.Gap.To.Before(s.Tick) // the gap reaches the last completed tick
 	n := len(s.Undone)
 	leftWork := n > 0 && s.Undone[n-1].Tick.Equal(s.Tick)
 	return skipped || leftWork

@@ -17,13 +17,18 @@ func Deployed(j Job, watched history.Watched) time.Time { return later(j.Deploye
 // Obstacle says why the observer cannot invoke a job to continue its tick, or returns "". A later run
 // or deployment ends the obstacle.
 func Obstacle(j Job, s control.State, watched history.Watched) string {
-	if s.Chain == nil || later(LastStart(s), j.Deployed).After(watched.ObstacleAt) {
+	if s.Chain == nil {
+		return ""
+	}
+	outdated := later(LastStart(s), j.Deployed).After(watched.ObstacleAt)
+	if outdated {
 		return ""
 	}
 	return watched.Obstacle
 }
 
-// withObstacle makes an obstacle the job's Failure, and the Cause of an overdue tick.
+// withObstacle makes an obstacle the job's Failure, and the Cause of an overdue tick. It ignores the obstacle
+// of a job that is paused or has invalid settings, because such a job cannot run anyway.
 func (r Report) withObstacle(watched history.Watched) Report {
 	if r.job.Problem == "" && !r.Lock.Rests {
 		r.Obstacle = Obstacle(r.job, r.Lock, watched)

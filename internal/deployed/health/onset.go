@@ -10,8 +10,8 @@ import (
 // Onset returns the time and the tick of the newest evidence that the job is failing or overdue. An
 // old failure keeps its time, so a later time means a new failure. Each is zero if it is unknown.
 func (r Report) Onset(now time.Time) (at, tick time.Time) {
-	s := r.Lock
-	if s.Chain == nil {
+	lock := r.Lock
+	if lock.Chain == nil {
 		if r.Failure != "" {
 			run := r.failingRun()
 			at = run.Started
@@ -19,16 +19,17 @@ func (r Report) Onset(now time.Time) (at, tick time.Time) {
 		}
 		return later(at, r.Overdue), later(tick, r.Overdue)
 	}
-	if u := Worst(s, now); u.Failing { // an attempt that crashes during init changes only the time of the next one
-		at = later(LastRun(u.State).Started, u.next)
+	// A long job has an unfinished tick, which is the tick of all evidence.
+	if worst := Worst(lock, now); worst.Failing { // an attempt that crashes during init changes only the time of the next one
+		at = later(LastRun(worst.State).Started, worst.next)
 	}
 	if !r.Overdue.IsZero() {
-		at = later(at, s.OverdueAt())
+		at = later(at, lock.OverdueAt())
 	}
 	if at.After(now) {
 		at = now
 	}
-	return at, s.Chain.Tick
+	return at, lock.Chain.Tick
 }
 
 // failingRun returns the newest run that has ended or crashed. It is zero if there is none.

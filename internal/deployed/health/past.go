@@ -38,10 +38,11 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 			r.past.skipped = itemsOf(run.Skipped, r.past.completed)
 		}
 	}
-	// The history can lag behind a rerun, whose result the lock item already has.
-	if i := r.past.ignored; i != nil {
-		unfinished := i.Tick.After(r.Lock.Tick)
-		if unfinished || rerunCompleted(r.Lock, i.Tick, r.past.at) {
+	// The history can lag behind a rerun, whose result the lock item already has. Such a rerun replaces
+	// the evidence. An ignored error also counts only after its tick has completed.
+	if ignored := r.past.ignored; ignored != nil {
+		unfinished := ignored.Tick.After(r.Lock.Tick)
+		if unfinished || rerunCompleted(r.Lock, ignored.Tick, r.past.at) {
 			r.past.ignored = nil
 		}
 	}
@@ -51,28 +52,29 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 	return r
 }
 
-// ignoredIn returns the error that did not keep a run from finishing its work.
+// ignoredIn returns an error that a run had, but that did not fail the run. It reads the event's Ignored
+// field, or else the forms of earlier releases: a warning, or the error of a completed run that had committed.
 func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
-	i := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
+	ignored := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
 	if run.Ignored != nil {
-		i.Err = run.Ignored.Error
-		i.AfterCommit = run.Ignored.AfterCommit
-		return i, true
+		ignored.Err = run.Ignored.Error
+		ignored.AfterCommit = run.Ignored.AfterCommit
+		return ignored, true
 	}
 	// Earlier releases lack that field, and their observers drop it from the history.
 	if _, text, found := strings.Cut(run.Warning, "the handler returned success, but its loop had failed: "); found {
-		i.Err = text
-		return i, true
+		ignored.Err = text
+		return ignored, true
 	}
-	i.AfterCommit = true
+	ignored.AfterCommit = true
 	for _, warning := range []string{"the handler failed after its Commit: ", "the handler ignored an error after its Commit: "} {
 		if _, text, found := strings.Cut(run.Warning, warning); found {
-			i.Err = text
-			return i, true
+			ignored.Err = text
+			return ignored, true
 		}
 	}
-	i.Err = run.Error
-	return i, run.Committed && run.Error != "" && run.Outcome == string(singleton.Completed)
+	ignored.Err = run.Error
+	return ignored, run.Committed && run.Error != "" && run.Outcome == string(singleton.Completed)
 }
 
 // endedRuns returns the runs that have ended, oldest first.
@@ -93,8 +95,9 @@ func (r Report) CompletionQuery() (_ history.Query, needed bool) {
 	return history.Query{Limit: 100}, overdueWithoutCompletion || r.reranOldTick()
 }
 
-// reranOldTick reports whether the last run was for a tick up to Done, although a newer tick was already
-// due. On a new lock item, such a rerun sets the completed tick back. It is false for a job that catches up.
+// reranOldTick reports whether the last run was for a tick up to Done, and started more than a minute after
+// the next tick was due. On a new lock item, such a rerun sets the completed tick back. The result is false
+// for a job that catches up.
 func (r Report) reranOldTick() bool {
 	run := r.Lock.Prev
 	if !r.TracksMissed() || r.times == nil || run == nil {
@@ -103,11 +106,12 @@ func (r Report) reranOldTick() bool {
 	if run.Tick.IsZero() || run.Tick.After(r.Done) {
 		return false
 	}
-	next := r.times.Schedule.From(r.Done).Next(r.Done)
-	return !next.IsZero() && run.Started.Sub(next) > time.Minute
+	nextDue := r.times.Schedule.From(r.Done).Next(r.Done)
+	return !nextDue.IsZero() && run.Started.Sub(nextDue) > time.Minute
 }
 
-// WithCompletions counts the job's ticks from the newest completion in the history.
+// WithCompletions advances Done to the newest completion in the history, and decides again whether the job is
+// overdue. See [Report.CompletionQuery].
 func (r Report) WithCompletions(entries []history.Entry) Report {
 	for _, run := range endedRuns(entries) {
 		if !completes(run) {
@@ -127,7 +131,8 @@ func (r Report) WithoutCompletions(err error) Report {
 	return r
 }
 
-// overdueAfter decides again whether the job is overdue, ignoring the ticks up to a time.
+// overdueAfter sets Overdue and Cause again, ignoring the ticks up to since. If the same tick is still
+// overdue, Cause stays as it is.
 func (r Report) overdueAfter(since time.Time) Report {
 	watched := r.watched
 	watched.Since = later(watched.Since, since)
@@ -135,13 +140,13 @@ func (r Report) overdueAfter(since time.Time) Report {
 	if r.job.Spec.Schedule == "" { // the expected interval counts from the last completion alone
 		done = later(done, since)
 	}
-	late, _ := missed(r.job, done, watched, r.delivered, r.at)
-	if late.Equal(r.Overdue) {
+	overdueTick, _ := missed(r.job, done, watched, r.delivered, r.at)
+	if overdueTick.Equal(r.Overdue) {
 		return r
 	}
-	r.Overdue = late
+	r.Overdue = overdueTick
 	r.Cause = ""
-	if !late.IsZero() {
+	if !overdueTick.IsZero() {
 		r.Cause = cmp.Or(r.job.Problem, cause(r, r.at))
 	}
 	return r

@@ -15,61 +15,66 @@ type Step struct {
 	Args []string
 }
 
-// MoveProgress explains how to give a job the progress of the lock that it had before a rename. The
-// steps work in the current state of both locks, in order. The text is empty if there is no progress.
+// MoveProgress explains how to give a job the progress of the lock that it had before a rename. The text is
+// empty if the old lock has no completed tick. There are no steps if the renamed job has already completed a
+// tick.
+//
+// Otherwise the steps work in the current state of both locks, in order. They halt the renamed job and discard
+// its position, free the old lock, copy the progress, and resume the job. If the renamed job has started
+// partitions, they instead skip that tick and backfill the ticks since the old job's last one.
 func MoveProgress(name string, renamed, old control.State, now time.Time) (text string, steps []Step) {
 	if old.Tick.IsZero() {
 		return "", nil
 	}
 	text = fmt.Sprintf("If %s replaces the job with the lock %s, ", name, old.Job)
-	lacks := "that job's progress up to tick " + formatTime(old.Tick)
-	onOld := func(text, verb string, flags ...string) {
+	oldProgress := "that job's progress up to tick " + formatTime(old.Tick)
+	addOldJobStep := func(text, verb string, flags ...string) {
 		steps = append(steps, Step{Text: text, Args: append([]string{verb, old.Job, "--table", old.Table, "--reason", "rename"}, flags...)})
 	}
-	onNew := func(text, verb string, flags ...string) {
+	addStep := func(text, verb string, flags ...string) {
 		steps = append(steps, Step{Text: text, Args: append([]string{verb, name}, flags...)})
 	}
 	started := renamed.Held() || renamed.Cursor != "" || len(renamed.Partitions) > 0
 	switch {
 	case !renamed.Tick.IsZero():
-		return text + "it has completed a tick without " + lacks + ", and may have repeated earlier work.", nil
+		return text + "it has completed a tick without " + oldProgress + ", and may have repeated earlier work.", nil
 	case started:
-		text += "it has started without " + lacks + ", and can repeat earlier work."
+		text += "it has started without " + oldProgress + ", and can repeat earlier work."
 	default:
-		text += "it lacks " + lacks + ", so its first run can repeat earlier work."
+		text += "it lacks " + oldProgress + ", so its first run can repeat earlier work."
 	}
-	if started && !renamed.Rests {
-		onNew("Pause it:", "pause", "--reason", "rename")
+	if started && !renamed.Rests { // it is not paused yet
+		addStep("Pause it:", "pause", "--reason", "rename")
 	}
 	switch {
 	case Holder(renamed, now) == phase.Dead:
-		onNew("Release its crashed run:", "release", "--reason", "rename")
+		addStep("Release its crashed run:", "release", "--reason", "rename")
 	case renamed.Held() || Phase(renamed, now) == phase.Running:
-		onNew("Stop its run, and wait until the lock is free:", "stop")
+		addStep("Stop its run, and wait until the lock is free:", "stop")
 	}
 	if len(renamed.Partitions) > 0 { // a partitioned tick cannot change its interval
-		onNew("Skip its first tick:", "progress", "--skip", "--reason", "rename")
-		onNew("Resume it:", "resume")
+		addStep("Skip its first tick:", "progress", "--skip", "--reason", "rename")
+		addStep("Resume it:", "resume")
 		afterOld := old.Tick.Truncate(time.Second).Add(time.Second)
-		onNew("Run the ticks that the old job did not complete:", "run", "--from", exactTime(afterOld), "--to", exactTime(renamed.CursorTick), "--force")
+		addStep("Run the ticks that the old job did not complete:", "run", "--from", exactTime(afterOld), "--to", exactTime(renamed.CursorTick), "--force")
 		return text, steps
 	}
 	if renamed.Cursor != "" || renamed.Held() {
-		onNew("Discard its position:", "progress", "--clear-cursor", "--reason", "rename")
+		addStep("Discard its position:", "progress", "--clear-cursor", "--reason", "rename")
 	}
 	if Holder(old, now) == phase.Dead {
-		onOld("Release the old job's crashed run:", "release")
+		addOldJobStep("Release the old job's crashed run:", "release")
 	}
 	if len(old.Partitions) > 0 {
-		onOld("The old job's partitions cannot move. Unless you restore its trigger, skip their tick, which leaves a gap that `status` shows:", "progress", "--skip")
+		addOldJobStep("The old job's partitions cannot move. Unless you restore its trigger, skip their tick, which leaves a gap that `status` shows:", "progress", "--skip")
 	}
-	copies := "Copy the progress:"
+	copyText := "Copy the progress:"
 	if Holder(old, now) != phase.Dead && old.Held() {
-		copies = "After the old job's run has ended, copy the progress:"
+		copyText = "After the old job's run has ended, copy the progress:"
 	}
-	onNew(copies, "progress", "--start-from", old.Job, "--reason", "rename")
+	addStep(copyText, "progress", "--start-from", old.Job, "--reason", "rename")
 	if started {
-		onNew("Resume the job:", "resume")
+		addStep("Resume the job:", "resume")
 	}
 	return text, steps
 }

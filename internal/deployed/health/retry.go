@@ -29,42 +29,47 @@ func (r Report) PendingRetry(now time.Time) (tick time.Time, pending bool) {
 	return run.Tick, r.followsDone(run.Tick) && withinGrace
 }
 
-// retriedRun returns the failed run if its retry may be due or running, and nil otherwise.
+// retriedRun returns the last ended or crashed run if Lambda's retry of it may be due or running, and nil
+// otherwise. A retry may be due for [retryDelay] after the last activity, and may be running while the holder
+// is alive. It does not check the outcome of the run.
 func (r Report) retriedRun(now time.Time) *control.Record {
-	s := r.Lock
-	lambdaRetries := r.job.Problem == "" && r.job.Spec.FinishWithin == 0 && !s.Rests
+	lock := r.Lock
+	lambdaRetries := r.job.Problem == "" && r.job.Spec.FinishWithin == 0 && !lock.Rests
 	run := new(r.failingRun())
 	if !lambdaRetries || run.Started.IsZero() {
 		return nil
 	}
-	lastActive := later(run.Ended, s.Renewed)
-	mayBeRetried := now.Sub(lastActive) < retryDelay
-	if mayBeRetried || Holder(s, now) == phase.Live {
+	lastActive := later(run.Ended, lock.Renewed)
+	retryMayBeDue := now.Sub(lastActive) < retryDelay
+	if retryMayBeDue || Holder(lock, now) == phase.Live {
 		return run
 	}
 	return nil
 }
 
-// followsDone reports whether a tick is the first that was due after the last completed tick or pause.
+// followsDone reports whether a tick is the first that was due after the last completed tick or pause. A tick
+// can be later than its due time, so it counts as the first until the second due time arrives.
 func (r Report) followsDone(tick time.Time) bool {
 	if r.Done.IsZero() || !tick.After(r.Done) {
 		return false
 	}
-	t := timetableOf(r.job.Entry().Fingerprint(), r.job.HasRule()).from(tick)
-	first := t.Next(later(r.Done.Add(t.early()), r.Since))
-	second := t.Next(first)
-	return first.IsZero() || second.IsZero() || second.After(tick)
+	times := timetableOf(r.job.Entry().Fingerprint(), r.job.HasRule()).from(tick)
+	firstDue := times.Next(later(r.Done.Add(times.early()), r.Since))
+	secondDue := times.Next(firstDue)
+	scheduleEnds := firstDue.IsZero() || secondDue.IsZero()
+	return scheduleEnds || secondDue.After(tick)
 }
 
 // AwaitsTick reports whether a tick is due that the job must complete, or else become overdue.
 func (r Report) AwaitsTick(now time.Time) bool {
-	w, err := r.job.Entry().Watch()
+	watch, err := r.job.Entry().Watch()
 	if err != nil || r.Disabled {
 		return false
 	}
-	w.Since = r.Since
-	w.Done = r.Done
-	w.Delivered = r.delivered
-	awaited := w.Awaited()
-	return !awaited.IsZero() && !awaited.After(now)
+	watch.Since = r.Since
+	watch.Done = r.Done
+	watch.Delivered = r.delivered
+	awaited := watch.Awaited()
+	isDue := !awaited.After(now)
+	return !awaited.IsZero() && isDue
 }

@@ -71,7 +71,8 @@ func (e Entry) groupedWith(earlier Entry) Entry {
 	return e
 }
 
-// skipsByTick returns an entry for each tick that has skipped items, oldest first.
+// skipsByTick returns an entry for each tick that has skipped items, oldest first. The items come from the
+// lock item, or else from the history. The ledger adds the number of items that neither lists.
 func (r Report) skipsByTick() []Entry {
 	byTick := map[int64]Entry{}
 	for _, item := range Skipped(r.Lock) {
@@ -83,7 +84,8 @@ func (r Report) skipsByTick() []Entry {
 	}
 	if items := r.past.skipped; len(items) > 0 {
 		if tick := items[0].Tick; len(byTick[tick.UnixMilli()].Items) == 0 {
-			byTick[tick.UnixMilli()] = Entry{Last: tick, At: r.past.at, Level: Healthy, Items: items} // status does not read the history
+			// These items must not change the job's health, because status does not read the history.
+			byTick[tick.UnixMilli()] = Entry{Last: tick, At: r.past.at, Level: Healthy, Items: items}
 		}
 	}
 	for _, o := range r.ledger.Overflows {
@@ -98,13 +100,15 @@ func (r Report) skipsByTick() []Entry {
 	}
 	var entries []Entry
 	for _, tick := range slices.Sorted(maps.Keys(byTick)) {
-		entries = append(entries, r.completeSkips(byTick[tick]))
+		entries = append(entries, r.fillSkipEntry(byTick[tick]))
 	}
 	return entries
 }
 
-// completeSkips completes an entry that has only its tick and its evidence.
-func (r Report) completeSkips(e Entry) Entry {
+// fillSkipEntry sets the remaining fields of an entry that has only its tick and its evidence. The remedy is a
+// retry of the items, or a rerun of the whole tick if some items are unrecorded. A tick that is unknown or not
+// completed has no remedy.
+func (r Report) fillSkipEntry(e Entry) Entry {
 	e.Kind = KindSkippedItems
 	e.First = e.Last
 	e.Count = 1
@@ -114,7 +118,8 @@ func (r Report) completeSkips(e Entry) Entry {
 	}
 	e.At = later(e.At, r.ledger.skippedAgain(e.Last))
 	switch {
-	case e.Open, e.Last.IsZero(): // a later attempt may still handle the items
+	case e.Open, e.Last.IsZero():
+		// No remedy: a later attempt may still handle the items.
 	case e.Unrecorded > 0:
 		e.Remedy = forceTick(e.Last, FixCause)
 	default:
@@ -123,7 +128,9 @@ func (r Report) completeSkips(e Entry) Entry {
 	return e
 }
 
-// skipsDisplaced reports whether newer skipped items may have pushed those of another tick off the lock item.
+// skipsDisplaced reports whether newer skipped items may have pushed the items of another tick off the lock
+// item: its list has overflowed, and spans several ticks. The result is false if no entry reports skipped
+// items.
 func skipsDisplaced(s control.State, entries []Entry) bool {
 	full := len(s.Skipped) >= events.MaxSkipped && s.SkippedTotal > len(s.Skipped)
 	if !full {
@@ -136,28 +143,32 @@ func skipsDisplaced(s control.State, entries []Entry) bool {
 	return slices.ContainsFunc(entries, func(e Entry) bool { return e.Kind == KindSkippedItems })
 }
 
-// recordDisplacement notes if newer skipped items have pushed those of a tick off the lock item. The lock
-// item no longer shows that after its remaining items are handled.
-func (l *ledger) recordDisplacement(s control.State, completed, now time.Time) {
-	if !s.Exists { // it may have been unreadable
+// recordDisplacement marks the ledger as incomplete if newer skipped items have pushed all items of the oldest
+// tick off the lock item. It then remembers the oldest tick for the next call. The ledger must keep this fact,
+// because the lock item no longer shows it after its remaining items are handled.
+func (l *ledger) recordDisplacement(lock control.State, completedTick, now time.Time) {
+	if !lock.Exists { // it may have been unreadable
 		return
 	}
-	oldest := fromMilli(l.OldestSkip)
-	gone := !oldest.IsZero() && len(itemsOf(s.Skipped, oldest)) == 0
-	full := len(s.Skipped) >= events.MaxSkipped
-	handledByThisRun := sameMinute(oldest, completed)
+	previousOldest := fromMilli(l.OldestSkip)
+	gone := !previousOldest.IsZero() && len(itemsOf(lock.Skipped, previousOldest)) == 0
+	full := len(lock.Skipped) >= events.MaxSkipped
+	handledByThisRun := sameMinute(previousOldest, completedTick)
 	if gone && full && !handledByThisRun {
 		l.dropUntil(now.Add(skipsLifetime))
 	}
 	l.OldestSkip = 0
-	if len(s.Skipped) > 0 {
-		l.OldestSkip = toMilli(s.Skipped[0].Tick)
+	if len(lock.Skipped) > 0 {
+		l.OldestSkip = toMilli(lock.Skipped[0].Tick)
 	}
 }
 
-// applies reports whether the items are still unhandled, and have not expired.
+// applies reports whether the overflow must still be reported. A rerun of the whole tick ends it. Otherwise it
+// lasts for [skipsLifetime], and beyond that while its tick is the last completed tick or has items on the
+// lock item.
 func (o overflow) applies(s control.State, now time.Time) bool {
-	tick, at := fromMilli(o.Tick), fromMilli(o.At)
+	tick := fromMilli(o.Tick)
+	at := fromMilli(o.At)
 	wholeTickRerun := rerunCompleted(s, tick, at) && !retried(s, tick)
 	if o.Count == 0 || wholeTickRerun {
 		return false
@@ -180,29 +191,30 @@ func retried(s control.State, tick time.Time) bool {
 	return s.Rerun != nil && s.Rerun.Tick.Equal(tick) && itemloop.IsRetry(s.Rerun.ID)
 }
 
-// recordSkips updates the overflow of a completed tick. A rerun that skips items always leaves an
-// overflow, even of zero items, because its time tells those items from the ones that a closure hides.
+// recordSkips stores how many skipped items of a completed tick its event does not list. A tick without such
+// items gets no new overflow, with one exception. A rerun that skips items always leaves an overflow, even
+// with a count of zero, because its time distinguishes those items from the items that a closure hides.
 func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Records) {
-	o := overflow{Tick: tick.UnixMilli(), At: run.At.UnixMilli()}
-	i := slices.IndexFunc(l.Overflows, func(old overflow) bool { return old.Tick == o.Tick })
+	updated := overflow{Tick: tick.UnixMilli(), At: run.At.UnixMilli()}
+	i := slices.IndexFunc(l.Overflows, func(old overflow) bool { return old.Tick == updated.Tick })
 	known := i >= 0
 	switch {
-	case known && l.Overflows[i].At >= o.At: // the event is a duplicate, or late
+	case known && l.Overflows[i].At >= updated.At: // the event is a duplicate, or late
 		return
 	case known && retried(records.Lock, tick): // a retry does not handle the unrecorded items
-		o.Count = l.Overflows[i].Count
-	case len(run.Skipped) >= events.MaxSkipped:
-		o.Count = max(countSkips(run, records.History)-len(run.Skipped), 0)
+		updated.Count = l.Overflows[i].Count
+	case len(run.Skipped) >= events.MaxSkipped: // the list is full, so it may omit items
+		updated.Count = max(countSkips(run, records.History)-len(run.Skipped), 0)
 	}
 	rerunSkipped := run.Forced && len(run.Skipped) > 0
 	if known {
-		l.Overflows[i] = o
-	} else if o.Count > 0 || rerunSkipped {
-		l.Overflows = append(l.Overflows, o)
+		l.Overflows[i] = updated
+	} else if updated.Count > 0 || rerunSkipped {
+		l.Overflows = append(l.Overflows, updated)
 	}
 }
 
-// skippedAgain returns when the latest recorded run of a tick skipped items, or zero.
+// skippedAgain returns when the run that left a tick's overflow ended, or zero if the tick has no overflow.
 func (l *ledger) skippedAgain(tick time.Time) time.Time {
 	for _, o := range l.Overflows {
 		if o.Tick == tick.UnixMilli() {
@@ -227,6 +239,7 @@ func countSkips(last events.RunEnded, entries []history.Entry) int {
 	return int(count)
 }
 
+// itemsOf returns the items that one tick skipped.
 func itemsOf(items []events.SkippedItem, tick time.Time) []events.SkippedItem {
 	return slices.DeleteFunc(slices.Clone(items), func(item events.SkippedItem) bool { return !item.Tick.Equal(tick) })
 }

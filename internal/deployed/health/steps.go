@@ -41,7 +41,8 @@ func (e Entry) Steps(job string) (steps []Step) {
 		steps = append(steps, Step{Text: text, Args: append([]string{verb, job}, flags...)})
 	}
 	switch e.Remedy.Action {
-	case NoAction: // only a closure may follow
+	case NoAction:
+		// There is no command, but a closure may follow.
 	case ResumeTick:
 		add(e.Advice(), "resume", nil)
 	default:

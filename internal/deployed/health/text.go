@@ -66,6 +66,7 @@ func (e Entry) Text() string {
 	}
 }
 
+// missedText calls the ticks "not completed" while the entry is open and unexpected, and "missed" otherwise.
 func (e Entry) missedText() string {
 	switch {
 	case !e.Open || e.Missed.Expected:
@@ -76,28 +77,31 @@ func (e Entry) missedText() string {
 	return fmt.Sprintf("%d ticks are not completed: %s", e.Count, e.Missed)
 }
 
+// workLeftText describes a tick that an operator skipped after its loop, a summary of several ticks, or one
+// tick whose handler did not call its loop.
 func (e Entry) workLeftText() string {
-	u := e.Undone
-	if u.Skipped {
-		return fmt.Sprintf("tick %s was skipped after its loop had finished, so the code after the loop may not have run", formatTime(u.Tick))
+	undone := e.Undone
+	if undone.Skipped {
+		return fmt.Sprintf("tick %s was skipped after its loop had finished, so the code after the loop may not have run", formatTime(undone.Tick))
 	}
-	if u.Cursor == "" {
-		return fmt.Sprintf("%d ticks up to %s completed with work left: their handler returned success without calling the loop", u.Ticks, formatTime(u.Tick))
+	if undone.Cursor == "" { // a summary has no cursor
+		return fmt.Sprintf("%d ticks up to %s completed with work left: their handler returned success without calling the loop", undone.Ticks, formatTime(undone.Tick))
 	}
 	handler := "its handler"
 	switch {
-	case u.Partition != nil:
-		handler = fmt.Sprint("partition ", *u.Partition)
-	case u.Final:
+	case undone.Partition != nil:
+		handler = fmt.Sprint("partition ", *undone.Partition)
+	case undone.Final:
 		handler = "its final handler"
 	}
-	position := "which had stopped at cursor " + cut.Quote(u.Cursor, 120)
-	if itemloop.IsMark(u.Cursor) {
+	position := "which had stopped at cursor " + cut.Quote(undone.Cursor, 120)
+	if itemloop.IsMark(undone.Cursor) {
 		position = "which had finished, so the code after the loop may not have run"
 	}
-	return fmt.Sprintf("tick %s completed with work left: %s returned success without calling the loop, %s", formatTime(u.Tick), handler, position)
+	return fmt.Sprintf("tick %s completed with work left: %s returned success without calling the loop, %s", formatTime(undone.Tick), handler, position)
 }
 
+// skipsText counts the skipped items of each tick, and names the key if there is only one item.
 func (e Entry) skipsText() string {
 	subject := "tick " + formatTime(e.Last)
 	switch {
@@ -106,16 +110,16 @@ func (e Entry) skipsText() string {
 	case e.Count > 1:
 		subject = fmt.Sprintf("%d ticks from %s to %s each", e.Count, formatTime(e.First), formatTime(e.Last))
 	}
-	n := len(e.Items) / e.Count // each tick skipped the same keys
+	recorded := len(e.Items) / e.Count // each tick skipped the same keys
 	switch {
-	case e.Unrecorded > 0 && n == 0:
+	case e.Unrecorded > 0 && recorded == 0:
 		return fmt.Sprintf("%s skipped %s that only the log names, and that no retry has handled", subject, countItems(e.Unrecorded))
 	case e.Unrecorded > 0:
-		return fmt.Sprintf("%s skipped %s, of which only the log names %d", subject, countItems(n+e.Unrecorded), e.Unrecorded)
-	case n == 1:
+		return fmt.Sprintf("%s skipped %s, of which only the log names %d", subject, countItems(recorded+e.Unrecorded), e.Unrecorded)
+	case recorded == 1:
 		return subject + " skipped item " + cut.Quote(e.Items[0].Key, 120)
 	}
-	return subject + " skipped " + countItems(n)
+	return subject + " skipped " + countItems(recorded)
 }
 
 func countItems(n int) string {
@@ -181,6 +185,7 @@ func isSecondCommit(message string) bool {
 	return strings.Contains(message, "can call Commit only once") || strings.Contains(message, "does not support commit after a loop")
 }
 
+// workLeftRerun introduces the rerun of work left, and says which pages it repeats.
 func (e Entry) workLeftRerun() string {
 	switch {
 	case e.Remedy.Action == ForceRange:
@@ -191,6 +196,7 @@ func (e Entry) workLeftRerun() string {
 	return "This rerun does only the rest, and repeats no pages:"
 }
 
+// skipsRerun completes the sentence that introduces the remedy for skipped items.
 func (e Entry) skipsRerun() string {
 	switch {
 	case e.Remedy.Repeats:

@@ -27,9 +27,9 @@ func (m missedTick) hasCause() bool { return m.cause != "" }
 // it within lateRule, because a later tick comes from a new schedule. That limit does not apply to a rate
 // without a recorded run: an update may have restarted the rate, so that m was never due.
 func (m missedTick) delivers(tick time.Time) bool {
-	restarted := m.times.every > 0 && m.cause == ""
+	mayHaveRestarted := m.times.every > 0 && m.cause == ""
 	punctual := tick.Sub(m.due) < lateRule
-	return m.times.covers(tick, m.due) && (restarted || punctual)
+	return m.times.covers(tick, m.due) && (mayHaveRestarted || punctual)
 }
 
 // A tickList is sorted by due time.
@@ -46,8 +46,10 @@ func (l tickList) search(at time.Time) int {
 
 // find returns the index of the due time that a tick covers, or -1.
 func (l tickList) find(tick time.Time) int {
+	// A tick can precede its due time by up to a minute, so the search starts that much later. Two due
+	// times in that minute can follow the tick, so three are candidates.
 	newest := l.search(tick.Add(time.Minute))
-	for i := newest; i >= max(newest-2, 0); i-- { // two of them can follow the tick
+	for i := newest; i >= max(newest-2, 0); i-- {
 		if l[i].times.covers(tick, l[i].due) {
 			return i
 		}
@@ -55,10 +57,11 @@ func (l tickList) find(tick time.Time) int {
 	return -1
 }
 
-// index returns the index of the same due time, which may have another timetable, or -1.
+// index returns the index of the entry for the same due time as m, or -1. The entry may have another
+// timetable, so the times match if they are in the same minute, or differ by no more than [timetable.early].
 func (l tickList) index(m missedTick) int {
 	newest := l.search(m.due.Add(time.Minute))
-	for i := newest; i >= max(newest-2, 0); i-- {
+	for i := newest; i >= max(newest-2, 0); i-- { // the same candidates as in find
 		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= m.times.early() {
 			return i
 		}
@@ -84,7 +87,8 @@ func (l tickList) without(completed time.Time) tickList {
 	return l
 }
 
-// withoutDelivered is like without, for a tick that may come from a schedule.
+// withoutDelivered is like without, but also requires that the tick is the delivery of that due time; see
+// [missedTick.delivers]. Use it for a tick that may come from a schedule.
 func (l tickList) withoutDelivered(completed time.Time) tickList {
 	if i := l.find(completed); i >= 0 && l[i].delivers(completed) {
 		return slices.Delete(l, i, i+1)
@@ -92,7 +96,7 @@ func (l tickList) withoutDelivered(completed time.Time) tickList {
 	return l
 }
 
-// ranges joins consecutive due times that have the same cause.
+// ranges joins consecutive due times that have the same evidence; see [MissedTicks.continuesWith].
 func (l tickList) ranges() (all []MissedTicks) {
 	for _, m := range l {
 		if last := len(all) - 1; last >= 0 && all[last].continuesWith(m) {

@@ -32,7 +32,7 @@ func timetableOf(fingerprint string, rule bool) *timetable {
 	return t
 }
 
-// from shifts a rate so that it is due at the given tick.
+// from returns a copy of a rate that is due at the given tick. It returns any other timetable unchanged.
 func (t *timetable) from(tick time.Time) *timetable {
 	if t.every == 0 {
 		return t
@@ -42,18 +42,20 @@ func (t *timetable) from(tick time.Time) *timetable {
 	return &shifted
 }
 
-// early is how long a tick can precede its due time. The due times of a rate are counted from one
-// delivered tick, which may have been later in its minute than the others.
+// early is how long a tick can precede its due time: up to a minute for a rate, and zero otherwise. The due
+// times of a rate are counted from one delivered tick, which may have been later in its minute than the
+// others.
 func (t *timetable) early() time.Duration { return min(t.every/2, time.Minute) }
 
-// aligned reports whether two ticks have the same phase.
+// aligned reports whether two ticks of a rate are a whole number of intervals apart, within [timetable.early].
+// The timetable must be a rate.
 func (t *timetable) aligned(a, b time.Time) bool {
-	apart := a.Sub(b).Abs() % t.every
-	return min(apart, t.every-apart) <= t.early()
+	remainder := a.Sub(b).Abs() % t.every
+	return min(remainder, t.every-remainder) <= t.early()
 }
 
-// covers reports whether due is the newest due time up to the tick. Without a schedule, both must be
-// in one minute.
+// covers reports whether a tick belongs to a due time: it is at or after that time and before the next one,
+// allowing for an early tick. Without a schedule, both must be in one minute.
 func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
 		return sameMinute(tick, due)
@@ -61,7 +63,8 @@ func (t *timetable) covers(tick, due time.Time) bool {
 	at := tick.Add(t.early())
 	next := t.from(due).Next(due)
 	beforeNext := next.IsZero() || at.Before(next)
-	return !at.Before(due) && beforeNext
+	reachesDue := !at.Before(due)
+	return reachesDue && beforeNext
 }
 
 func sameMinute(a, b time.Time) bool { return a.Truncate(time.Minute).Equal(b.Truncate(time.Minute)) }
@@ -83,8 +86,8 @@ func (t *timetable) expand(first, last time.Time, limit int) (ticks tickList) {
 	return ticks
 }
 
-// locate returns the due time of a scheduled tick. If the tick is not on the timetable, it comes from
-// another schedule and stands for itself.
+// locate returns the due time of a scheduled tick. If no due time precedes the tick within [lateRule], the
+// tick comes from another schedule. It is then its own due time, with an empty timetable.
 func (t *timetable) locate(tick time.Time) missedTick {
 	if due := t.from(tick).Last(tick); !due.IsZero() && tick.Sub(due) < lateRule {
 		return missedTick{due: due, times: t}

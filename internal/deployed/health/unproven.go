@@ -22,16 +22,18 @@ func Unproven(j Job, s control.State) bool {
 	return j.MayIgnoreWrapper && (last.IsZero() || last.Before(j.Deployed))
 }
 
-// withUnproven withdraws the undelivered tick of a long job that is [Unproven], because the function
-// may already have done that tick's work. It also explains why the job makes no progress.
+// withUnproven changes only the report of a long job that is [Unproven]. It clears Undelivered, so that the
+// observer does not start a tick whose work the function may already have done without the lock. If the job
+// fails in a started tick or had an undelivered tick, Failure then says that its code may take no lock.
 func (r Report) withUnproven(now time.Time) Report {
-	j, s := r.job, r.Lock
-	if j.Spec.FinishWithin == 0 || !Unproven(j, s) {
+	j := r.job
+	lock := r.Lock
+	if j.Spec.FinishWithin == 0 || !Unproven(j, lock) {
 		return r
 	}
-	missed := r.Undelivered
+	undelivered := r.Undelivered
 	r.Undelivered = time.Time{}
-	if j.Problem != "" || s.Rests || len(s.Faults) > 0 { // these problems explain more
+	if j.Problem != "" || lock.Rests || len(lock.Faults) > 0 { // these problems explain more
 		return r
 	}
 	noRun := "no run has acquired the lock since the function's last deployment"
@@ -40,14 +42,14 @@ func (r Report) withUnproven(now time.Time) Report {
 	}
 	const suspicion = "its code either takes no lock or fails at startup"
 	const remedy = ": check its log, and that its code calls solotick.Wrap or solotick.Start, or starts the wrapper"
-	failsInTick := s.Chain != nil && r.Failure != ""
+	failsInTick := lock.Chain != nil && r.Failure != ""
 	switch {
-	case failsInTick && Failed(Worst(s, now).State, now): // the earlier code failed
+	case failsInTick && Failed(Worst(lock, now).State, now): // the earlier code failed
 		r.Failure += "; " + noRun + ", so the observer invokes it only once; if that starts no run, " + suspicion
-	case failsInTick:
+	case failsInTick: // the attempts have started no run
 		r.Failure = noRun + ", so " + suspicion + ", and the observer does not invoke it again until the next tick or `resume`" + remedy
-	case !missed.IsZero() && r.Failure == "":
-		r.Failure = noRun + ", so " + suspicion + ", or tick " + formatTime(missed) + " was not delivered; the observer does not start that tick" + remedy
+	case !undelivered.IsZero() && r.Failure == "":
+		r.Failure = noRun + ", so " + suspicion + ", or tick " + formatTime(undelivered) + " was not delivered; the observer does not start that tick" + remedy
 	default:
 		return r
 	}

@@ -42,8 +42,11 @@ type Pipeline struct {
 	known map[string]Report
 }
 
-// Complete sets the Waiting field of a job with After, and makes the job overdue if it waits too
-// long. It returns any other report unchanged.
+// Complete sets the Waiting field of a job with After, while upstream jobs have not completed its next tick.
+// It returns any other report unchanged.
+//
+// A tick that is late makes the job overdue in two cases: an awaited upstream job is not on time either, or
+// all upstream jobs have completed the tick and the observer has had time to start it.
 func (p *Pipeline) Complete(r Report) Report {
 	spec := r.job.Spec
 	if spec.After == "" {
@@ -61,24 +64,25 @@ func (p *Pipeline) Complete(r Report) Report {
 			r.changed = later(r.changed, up.changed)
 		}
 	}
-	tick, due := r.nextTick(upstream, p.Now)
+	tick, dueTimeKnown := r.nextTick(upstream, p.Now)
 	cannotStart := r.Paused || r.Disabled || r.Lock.Chain != nil
 	if r.Unread != nil || cannotStart || tick.IsZero() {
 		return r
 	}
 	r.behind = true
-	late := due && p.Now.Sub(tick) > spec.FinishWithin+window+time.Minute // the minute is the trigger's precision
+	late := dueTimeKnown && p.Now.Sub(tick) > spec.FinishWithin+window+time.Minute // the minute is the trigger's precision
 	awaited := slices.DeleteFunc(slices.Clone(upstream), func(up Report) bool { return up.completed(tick, p.Now) })
 	if len(awaited) == 0 {
-		justEnded := func(up Report) bool { return p.Now.Sub(LastRun(up.Lock).Ended) < observerLag }
-		if late && !slices.ContainsFunc(upstream, justEnded) {
+		endedRecently := func(up Report) bool { return p.Now.Sub(LastRun(up.Lock).Ended) < observerLag }
+		if late && !slices.ContainsFunc(upstream, endedRecently) {
 			r.Overdue = tick
 			r.Cause = cmp.Or(r.job.Problem, "its upstream jobs have completed the tick, but the observer has not started it")
 		}
 		return r
 	}
 	blocker := slices.IndexFunc(awaited, func(up Report) bool { return !up.onTime() })
-	r.Waiting = waitingFor(tick, awaited, max(blocker, 0))
+	followed := max(blocker, 0) // without a blocker, the text follows the first awaited job
+	r.Waiting = waitingFor(tick, awaited, followed)
 	if late && blocker >= 0 {
 		r.Overdue = tick
 		r.Cause = cmp.Or(r.job.Problem, "it "+r.Waiting.Text)
@@ -104,8 +108,9 @@ func (p *Pipeline) upstream(name string) Report {
 	return r
 }
 
-// waitingFor describes a wait. The text follows only one job further upstream, and skips to the
-// end of a long path, so that its length does not depend on the size of the pipeline.
+// waitingFor describes the wait for the awaited jobs. If they are waiting too, the text says for what only for
+// awaited[followed]. It also skips to the end of a long path, so that its length does not depend on the size
+// of the pipeline.
 func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	const maxText = 500
 	w := &Waiting{Tick: tick}
@@ -130,22 +135,23 @@ func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	return w
 }
 
-// nextTick returns the oldest uncompleted tick if it is due, and zero if it is not. If the due times are
-// unknown, it returns the result of [Report.startedUpstream], and reports false.
-func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, due bool) {
+// nextTick returns the oldest uncompleted tick that is due, or zero if no tick is due yet. If the due times
+// are unknown, it returns the result of [Report.startedUpstream] instead. isDue is true only for a tick from
+// the first case.
+func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, isDue bool) {
 	started := r.startedUpstream(upstream)
 	if r.times == nil || later(r.Done, r.Since).IsZero() {
 		return started, false
 	}
-	w := *r.times
-	w.Since = r.Since
-	w.Done = r.Done
-	tick = w.Awaited()
+	watch := *r.times
+	watch.Since = r.Since
+	watch.Done = r.Done
+	tick = watch.Awaited()
 	if tick.Before(r.changed) { // the current schedule does not say what was due before it changed
-		w.Since = r.changed
-		tick = w.Awaited()
+		watch.Since = r.changed
+		tick = watch.Awaited()
 		if !started.IsZero() && started.Before(r.changed) {
-			tick = started
+			tick = started // an upstream job has started a tick of the earlier schedule
 		}
 	}
 	if tick.After(now) {
@@ -154,8 +160,9 @@ func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, due 
 	return tick, true
 }
 
-// startedUpstream returns the newest tick that an upstream job has started or waits for. It returns zero if
-// this job has completed that tick, or if the tick is not after Since.
+// startedUpstream returns the newest tick that an upstream job has started or waits for. If this job has its
+// own schedule, the tick is rounded down to a due time of that schedule. The result is zero if this job has
+// completed that tick, or if the tick is not after Since.
 func (r Report) startedUpstream(upstream []Report) (started time.Time) {
 	for _, up := range upstream {
 		if up.Waiting != nil {
@@ -176,7 +183,8 @@ func (r Report) startedUpstream(upstream []Report) (started time.Time) {
 // completed reports whether an upstream job has completed a tick, and its handler has returned.
 func (r Report) completed(tick, now time.Time) bool {
 	finishing := r.Lock.Run != nil && heartbeat(r.Lock).Finishing(r.Lock.Run.Tick, r.Lock.Tick, now)
-	return !r.Done.Before(tick) && !finishing
+	reachedTick := !r.Done.Before(tick)
+	return reachedTick && !finishing
 }
 
 // onTime reports whether an upstream job has an unfinished tick that it can still complete in time.

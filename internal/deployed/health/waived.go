@@ -13,18 +13,20 @@ import (
 // skippedPeriod returns the lock item's gap if an operator's skip has completed the last tick.
 func skippedPeriod(s control.State) (_ control.Gap, found bool) {
 	g, found := gapOf(s)
-	return g, found && !g.To.Before(s.Tick)
+	reachesLastTick := !g.To.Before(s.Tick)
+	return g, found && reachesLastTick
 }
 
-// dueInGap returns the due times of the current schedule in a skipped period, and the tick of the lock's
-// failed run.
-func (l *ledger) dueInGap(g control.Gap, s control.State, w history.Watched) (ticks tickList) {
-	t := l.times.from(g.To)
-	if hasStart(g.From) && t.fingerprint == w.Rhythm {
-		ticks = t.between(later(g.From.Add(t.early()), trackedSince(w)), g.To)
+// dueInGap returns the ticks that a skipped period contains. These are the due times of the current schedule,
+// if the period has a start and the ledger has that schedule. If the last run failed for a tick in the period,
+// that tick is always included, with [CauseFailed].
+func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.Watched) (ticks tickList) {
+	times := l.times.from(gap.To)
+	if hasStart(gap.From) && times.fingerprint == watched.Rhythm {
+		ticks = times.between(later(gap.From.Add(times.early()), trackedSince(watched)), gap.To)
 	}
-	run := s.Prev
-	if failedRun(run) == "" || !inGap(g, run.Tick) {
+	run := lock.Prev
+	if failedRun(run) == "" || !inGap(gap, run.Tick) {
 		return ticks
 	}
 	if i := ticks.find(run.Tick); i >= 0 {
@@ -46,7 +48,9 @@ func (l *ledger) waive(g control.Gap, now time.Time) {
 	}
 }
 
+// inGap reports whether a tick is in (From, To].
 func inGap(g control.Gap, tick time.Time) bool { return tick.After(g.From) && !tick.After(g.To) }
 
-// hasStart reports whether the start of an interval is a real time; see [control.Controls.Skip].
+// hasStart reports whether the start of an interval is a real time. A skip of the job's first interval stores
+// no start, or the first second of 1970; see [control.Controls.Skip].
 func hasStart(since time.Time) bool { return since.Unix() > 1 }

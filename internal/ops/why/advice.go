@@ -7,7 +7,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// chooseAdvice returns the steps of the first candidate that has any.
+// chooseAdvice returns the steps of the first candidate that has any. A candidate returns nil if it does not
+// apply. If none applies, the advice is a sentence without a command.
 func chooseAdvice(f *Facts, s story) []Step {
 	for _, candidate := range []func(*Facts, story) []Step{
 		copyProgress,
@@ -27,29 +28,29 @@ func chooseAdvice(f *Facts, s story) []Step {
 	return []Step{{Text: tickVerdict(f, s)}}
 }
 
-// copyProgress applies to a job that may have been renamed. It replaces a run, which would repeat
-// earlier work.
+// copyProgress returns the steps that copy the old lock's progress, if the job may have been renamed. They
+// replace a suggested run, which would repeat earlier work. Any other suggested command follows them.
 func copyProgress(f *Facts, s story) (steps []Step) {
 	if f.Replaced == nil {
 		return nil
 	}
 	text, moves := health.MoveProgress(f.Spec.Name, f.State, *f.Replaced, f.Now)
-	for i, m := range moves {
+	for i, move := range moves {
 		if i == 0 {
-			m.Text = text + " " + m.Text
+			move.Text = text + " " + move.Text
 		}
-		steps = append(steps, Step{Text: m.Text, Command: Command{line: f.FormatCommand(m.Args...)}})
+		steps = append(steps, Step{Text: move.Text, Command: Command{line: f.FormatCommand(move.Args...)}})
 	}
-	next := s.lead.next
-	suggestsOtherCommand := next.Command.exists() && next.Command.effect != runs
+	suggestion := s.lead.next
+	suggestsOtherCommand := suggestion.Command.exists() && suggestion.Command.effect != runs
 	if len(steps) > 0 && suggestsOtherCommand {
-		steps = append(steps, next)
+		steps = append(steps, suggestion)
 	}
 	return steps
 }
 
-// closeCompletedTick applies if the handler finished, but the lock table could not record that. A run
-// of the tick would repeat its work.
+// closeCompletedTick applies if the handler finished, but the lock table could not record that. A run of the
+// tick would repeat its work, so the advice is to close the tick's entry, or else only a warning.
 func closeCompletedTick(f *Facts, s story) []Step {
 	if !s.leadsWithTick() || !completedOnlyInHistory(f) || closure(f) != nil {
 		return nil
@@ -63,7 +64,9 @@ func closeCompletedTick(f *Facts, s story) []Step {
 	return []Step{{Text: "Do not run this tick again: its handler has completed, but the lock table did not record that."}}
 }
 
-// completedOnlyInHistory reports whether the lock item still shows the tick's completed run as unfinished.
+// completedOnlyInHistory reports whether the history shows that the tick's run completed, although the lock
+// item shows that run as its last and the tick as not completed. It is false while a live holder or a long job
+// can still record the completion.
 func completedOnlyInHistory(f *Facts) bool {
 	_, completed := f.completion()
 	alive := f.State.Held() && !f.holderDied()
@@ -73,14 +76,14 @@ func completedOnlyInHistory(f *Facts) bool {
 	return f.Tick.After(f.State.Tick) && health.LastRun(f.State).Tick.Equal(f.Tick)
 }
 
-// followList applies if the list has a remedy for the tick. It replaces a suggested run, so that the
-// diagnosis has only one command for that work.
+// followList returns the remedy that the list of unfinished work has for the tick. If the finding suggests a
+// run, the remedy for that run's tick replaces it, so that the diagnosis has only one command for that work.
 func followList(f *Facts, s story) []Step {
 	suggested := s.lead.next.Command
 	tick := f.Tick
 	suggestionOutdated := s.leadsWithTick() && f.superseded()
 	switch {
-	case s.lead.final, s.tick.reason == NotDue, f.Lost != "":
+	case s.lead.irreplaceable, s.tick.reason == NotDue, f.Lost != "":
 		return nil
 	case suggested.effect == runs:
 		tick = suggested.tick
@@ -112,7 +115,7 @@ func solveLeadingProblem(_ *Facts, s story) []Step {
 func awaitCoveringRun(f *Facts, s story) []Step {
 	run := f.State.Run
 	alive := f.State.Held() && !f.holderDied() && run != nil
-	needsRun := s.tick.next.Command.effect == runs && !s.tick.final
+	needsRun := s.tick.next.Command.effect == runs && !s.tick.irreplaceable
 	if !alive || !needsRun || !f.CatchesUp() {
 		return nil
 	}
@@ -125,20 +128,21 @@ func awaitCoveringRun(f *Facts, s story) []Step {
 	return []Step{f.watch().introduce(text)}
 }
 
-// rerunPassedTick applies if a later tick has completed without doing this tick's work.
+// rerunPassedTick suggests a forced rerun if a later tick has completed without doing this tick's work. The
+// text says how certain that is.
 func rerunPassedTick(f *Facts, s story) []Step {
 	if !passed(f, s) || settled(f, s) {
 		return nil
 	}
 	text := "No recorded run covered this tick. If it is still needed, run it:"
-	c := coverageOf(f)
+	cover := coverageOf(f)
 	switch {
 	case !f.CatchesUp():
 		text = "A later tick has completed. If this tick is still needed, run it:"
-	case c.gap != nil:
-		text = uncovered(f, c.gap)
-	case !c.resumed.IsZero():
-		text = fmt.Sprintf("No recorded run covered this tick: the next recorded interval starts at %s. If the tick is still needed, run it:", f.words.Tick(c.resumed))
+	case cover.gap != nil:
+		text = uncovered(f, cover.gap)
+	case !cover.nextStart.IsZero():
+		text = fmt.Sprintf("No recorded run covered this tick: the next recorded interval starts at %s. If the tick is still needed, run it:", f.words.Tick(cover.nextStart))
 	}
 	return cautiously(f, s, f.forceTick().introduce(text))
 }
@@ -162,7 +166,8 @@ func freeDeadHolder(f *Facts, s story) []Step {
 	return []Step{takeover.Command.introduce(text)}
 }
 
-// doOtherWork applies if the tick needs nothing, but other work makes the job unhealthy.
+// doOtherWork applies if the tick needs nothing, but other work makes the job unhealthy. It returns the first
+// such remedy, and only if the operator asked about the job's current state.
 func doOtherWork(f *Facts, s story) []Step {
 	for _, e := range f.shown.Entries {
 		if f.Latest && e.Level.Unhealthy() && hasRemedy(f, e) {
@@ -177,12 +182,12 @@ func doOtherWork(f *Facts, s story) []Step {
 func passed(f *Facts, s story) bool {
 	reason := s.tick.reason
 	switch {
-	case !f.superseded(), s.tick.final, reason == NotDue, s.says(neverDue):
+	case !f.superseded(), s.tick.irreplaceable, reason == NotDue, s.says(neverDue):
 		return false
 	case reason == Gap && f.Spec.After != "": // later runs do not cover an upstream gap
 		return false
 	default:
-		return reason == Covered || !reason.Ran()
+		return reason == Covered || !reason.Ran() // Ran includes Covered, but then only a later tick ran
 	}
 }
 
@@ -192,7 +197,8 @@ func settled(f *Facts, s story) bool {
 	return closure(f) != nil || covered
 }
 
-// closure returns the closure of the tick, unless the list has newer evidence.
+// closure returns the record of an operator who closed the tick, or nil. It is also nil if the list still has
+// an entry for the tick, because that evidence is newer than the closure.
 func closure(f *Facts) *health.Closure {
 	c, found := f.Health.Closures.Of(f.Tick)
 	if !found || len(f.all.Of(f.Tick).Entries) > 0 {
@@ -232,8 +238,9 @@ func nothingToDo(f *Facts) bool {
 	return f.all.Empty() && !f.Health.NeedsAttention()
 }
 
-// cautiously warns before the run of an adopted function's unrecorded tick, because the function may
-// have run without the lock.
+// cautiously returns the step, with a warning if it runs an adopted function's unrecorded tick. The function
+// may have run that tick without the lock, so the operator must check the log first. A step that closes the
+// tick then follows, if the list has one.
 func cautiously(f *Facts, s story, step Step) []Step {
 	mayHaveRun := f.Adopted() && f.Due && f.unrecorded() && s.tick.reason != Gap
 	if !mayHaveRun || step.Command.effect != runs {
@@ -251,7 +258,8 @@ func cautiously(f *Facts, s story, step Step) []Step {
 	return append([]Step{step}, closeListedTick(f, f.Tick)...)
 }
 
-// closeListedTick returns the step that closes a tick which has run without the lock, if the list has it.
+// closeListedTick returns the step that closes a tick which has run without the lock. It returns nil unless
+// the list has an entry for only that tick, because closing a range would hide other ticks.
 func closeListedTick(f *Facts, tick time.Time) []Step {
 	for _, e := range f.shown.All() {
 		if e.Includes(tick) && e.Count == 1 {

@@ -76,8 +76,8 @@ func (f *Facts) forceTick() Command {
 	return f.run(f.Tick, append(f.tickFlags(), "--force")...)
 }
 
-// tickFlags omits --tick if the command would reject it: no command accepts a future tick, and exec
-// does not accept a completed tick.
+// tickFlags returns --tick with the tick. It returns nil if there is no tick, or if the command would reject
+// it: no command accepts a future tick, and exec does not accept a completed tick.
 func (f *Facts) tickFlags() []string {
 	if f.Tickless || f.Tick.IsZero() || f.Tick.After(f.Now) {
 		return nil

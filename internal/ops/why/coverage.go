@@ -11,13 +11,14 @@ import (
 
 // coverage says whether a later run's interval includes the tick.
 type coverage struct {
-	by      string      // the run that processed the tick's work, or ""
-	gap     *events.Gap // the skipped interval that includes the tick, or nil
-	resumed time.Time   // the start of the next interval that a recorded run processed, or zero
+	by        string      // the run that processed the tick's work, or ""
+	gap       *events.Gap // the skipped interval that includes the tick, or nil
+	nextStart time.Time   // the start of the next interval that a recorded run processed, or zero
 }
 
-// coverageOf searches the events after the tick for the first completed run whose interval includes it. If
-// there is none, it returns the tick's gap, or else assumes that a run within the CatchUp limit covered it.
+// coverageOf says what became of the tick's work. In order of preference, the result names a recorded run
+// whose interval includes the tick, the gap that includes the tick, or an unrecorded "later run" if the
+// CatchUp limit shows that one covered it. If none applies, by and gap are both empty.
 func coverageOf(f *Facts) (c coverage) {
 	for _, d := range f.Since {
 		switch d := d.(type) {
@@ -27,10 +28,10 @@ func coverageOf(f *Facts) (c coverage) {
 			if d.Outcome != string(singleton.Completed) || tick.Before(f.Tick) || unknownInterval {
 				continue
 			}
-			if d.Since.Before(f.Tick) {
+			if d.Since.Before(f.Tick) { // the run's interval includes the tick
 				return coverage{by: "the run for tick " + f.words.Tick(tick)}
 			}
-			c.resumed = cmp.Or(c.resumed, d.Since)
+			c.nextStart = cmp.Or(c.nextStart, d.Since)
 		case events.Gap:
 			if f.Tick.After(d.From) && !f.Tick.After(d.To) {
 				c.gap = &d
@@ -43,7 +44,7 @@ func coverageOf(f *Facts) (c coverage) {
 	// The run that processed this tick may be missing from the history. However, a completed run
 	// always catches up as far back as CatchUp allows, so a tick within that limit was processed.
 	limit := f.Spec.WithDefaults().CatchUp
-	unlimited := limit == 0 && c.resumed.IsZero()
+	unlimited := limit == 0 && c.nextStart.IsZero() // and no recorded interval starts after the tick
 	withinLimit := f.Tick.After(f.State.Tick.Add(-limit))
 	if c.gap == nil && (unlimited || withinLimit) {
 		c.by = "a later run"
@@ -59,7 +60,9 @@ func coveredBy(f *Facts) string {
 	return coverageOf(f).by
 }
 
-// supersededReason returns the reason code of a tick that had not run when a later tick completed.
+// supersededReason returns the reason code of a tick that had not run when a later tick completed: Covered if
+// a later run did its work, Gap if it is in a gap, and otherwise Unknown. It is also Covered if the lock item
+// does not show the later tick.
 func supersededReason(f *Facts) Reason {
 	switch {
 	case !f.superseded(), coveredBy(f) != "":
@@ -91,7 +94,8 @@ func skippedByOperator(f *Facts) *finding {
 	}
 	// A gap from --skip ends exactly at gap.Tick. A gap that ends earlier was caused by the CatchUp
 	// limit, not by an operator.
-	if !gap.Tick.Equal(gap.To) && f.superseded() {
+	endsAtTick := gap.Tick.Equal(gap.To)
+	if !endsAtTick && f.superseded() {
 		return nil
 	}
 	by := "an operator"
@@ -107,6 +111,7 @@ func skippedByOperator(f *Facts) *finding {
 	}
 }
 
+// uncovered describes a gap, and introduces the command that runs the tick.
 func uncovered(f *Facts, gap *events.Gap) string {
 	return "No run covered " + f.words.Interval("the time from ", gap.From, gap.To) + ". To run this tick:"
 }

@@ -29,17 +29,18 @@ func (p position) edit(f *Facts, cursor string) Command {
 
 // positions returns the cursors of the unfinished tick, of its unfinished partitions and of an unfinished rerun.
 func positions(f *Facts) (all []position) {
-	s := f.State
-	rerun := s.Rerun != nil && !s.Rerun.Done
-	rerunRanLast := rerun && health.LastRun(s).Tick.Equal(s.Rerun.Tick)
-	if s.CursorTick.After(s.Tick) {
+	state := f.State
+	rerunUnfinished := state.Rerun != nil && !state.Rerun.Done
+	rerunRanLast := rerunUnfinished && health.LastRun(state).Tick.Equal(state.Rerun.Tick)
+	if state.CursorTick.After(state.Tick) { // the cursor's tick is not completed
 		all = append(all, position{
-			subject: "Tick " + f.words.Tick(s.CursorTick), lock: s, cursor: s.Cursor,
+			subject: "Tick " + f.words.Tick(state.CursorTick), lock: state, cursor: state.Cursor,
 			restart: f.change("progress", "--clear-cursor"), ownsLastRun: !rerunRanLast,
 		})
 	}
-	for _, p := range s.Partitions {
-		if p.Status == control.PartitionDone || !p.State.CursorTick.Equal(s.CursorTick) {
+	for _, p := range state.Partitions {
+		sameTick := p.State.CursorTick.Equal(state.CursorTick)
+		if p.Status == control.PartitionDone || !sameTick {
 			continue
 		}
 		index := strconv.Itoa(p.Index)
@@ -48,10 +49,10 @@ func positions(f *Facts) (all []position) {
 			restart: f.change("progress", "--partition", index, "--clear-cursor"), ownsLastRun: true,
 		})
 	}
-	if rerun {
-		tick := s.Rerun.Tick
+	if rerunUnfinished {
+		tick := state.Rerun.Tick
 		all = append(all, position{
-			subject: "The rerun of " + f.words.Tick(tick), lock: s, cursor: s.Rerun.Cursor, flags: []string{"--tick", exact(tick)},
+			subject: "The rerun of " + f.words.Tick(tick), lock: state, cursor: state.Rerun.Cursor, flags: []string{"--tick", exact(tick)},
 			restart: f.run(tick, "--tick", exact(tick), "--force", "--restart"), ownsLastRun: rerunRanLast,
 		})
 	}
@@ -62,10 +63,11 @@ func positions(f *Facts) (all []position) {
 // choose another.
 func isHandlerCursor(cursor string) bool {
 	_, err := itemloop.Parse(cursor)
-	return cursor != "" && !itemloop.IsMark(cursor) && err != nil
+	isItemCursor := err == nil
+	return cursor != "" && !itemloop.IsMark(cursor) && !isItemCursor
 }
 
-// cursorNotes describes the job's cursor, and each cursor that marks the end of a loop.
+// cursorNotes describes the job's cursor, each cursor that marks the end of a loop, and an unfinished rerun.
 func cursorNotes(f *Facts) (notes []string) {
 	s := f.State
 	unfinished := s.Cursor != "" && s.CursorTick.After(s.Tick)
@@ -119,7 +121,8 @@ func acceptOrRestartLoops(f *Facts) (steps []Step) {
 	return steps
 }
 
-// skipFailedItems names the item at which the job or each partition failed.
+// skipFailedItems returns a step that skips each item at which the job or a partition failed. If the loop
+// skipped items just before that item, a step that moves the cursor back to them comes first.
 func skipFailedItems(f *Facts) (steps []Step) {
 	for _, item := range health.FailedItems(f.State, f.Now) {
 		subject := "every run"
@@ -129,14 +132,14 @@ func skipFailedItems(f *Facts) (steps []Step) {
 			lock = item.Partition.State
 		}
 		if !item.Rerun.IsZero() {
-			lock.Cursor = lock.Rerun.Cursor
+			lock.Cursor = lock.Rerun.Cursor // lock is a copy
 		}
 		// The run's error has this command too, but the lock item stores only the start of the error.
-		at, _ := itemloop.Parse(lock.Cursor)
-		if at.Skips > 0 && !at.Paged && !lock.Held() { // --set-cursor rejects a held lock
-			beforeSkips := itemloop.Cursor{After: at.BeforeSkips}.String()
+		cursor, _ := itemloop.Parse(lock.Cursor)
+		if cursor.Skips > 0 && !cursor.Paged && !lock.Held() { // --set-cursor rejects a held lock
+			beforeSkips := itemloop.Cursor{After: cursor.BeforeSkips}.String()
 			flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", beforeSkips) // instead of --skip-item
-			text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), at.Skips)
+			text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), cursor.Skips)
 			steps = append(steps, f.command("progress", flags...).introduce(text))
 		}
 		text := fmt.Sprintf("If %s fails at item %s, and the item is the cause, skip it:", subject, show.Quote(item.Key))
@@ -145,23 +148,25 @@ func skipFailedItems(f *Facts) (steps []Step) {
 	return steps
 }
 
-// unblockLists explains how to continue or restart a list whose run failed, but not at an item.
+// unblockLists returns a step for each item loop whose last run failed in its list, and not at an item. If the
+// list repeated a page token, the step continues at the same position. If the cursor has a page token, which
+// the API may reject, the step restarts the list.
 func unblockLists(f *Facts) (steps []Step) {
 	const (
 		proceed = "First fix the list, so that it never returns to an earlier page. Only if runs still fail with this error, continue at the stored position:"
 		restart = "Only if the API rejects the stored page token, restart the list. That repeats the items of earlier pages, with the same idempotency keys:"
 	)
 	for _, p := range positions(f) {
-		at, err := itemloop.Parse(p.cursor)
+		cursor, err := itemloop.Parse(p.cursor)
 		run := p.lock.Prev
 		failed := !p.lock.Held() && run != nil && Reason(run.Outcome) == Failed
 		if err != nil || p.cursor == "" || !p.ownsLastRun || !failed {
 			continue
 		}
 		switch {
-		case at.Cycled(run.Err): // an edit makes the loop forget the repeated token, which may now be correct
+		case cursor.Cycled(run.Err): // an edit makes the loop forget the repeated token, which may now be correct
 			steps = append(steps, p.edit(f, p.cursor).introduce(proceed))
-		case at.Token != "" && !itemloop.Blames(run.Err, at.Next):
+		case cursor.Token != "" && !itemloop.Blames(run.Err, cursor.Next):
 			flags := append([]string{"--set-cursor", itemloop.Cursor{Paged: true}.String()}, p.flags...)
 			steps = append(steps, f.change("progress", flags...).introduce(restart))
 		}

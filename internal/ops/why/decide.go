@@ -14,13 +14,13 @@ import (
 
 // A finding says what happened to a tick, or what is wrong with its job.
 type finding struct {
-	reason Reason
-	text   string
-	next   Step  // the suggestion, which is one of the candidates for the advice
-	final  bool  // next does work that neither a later tick nor a listed remedy does
-	says   topic // what text and notes already say
-	notes  []string
-	also   []Step
+	reason        Reason
+	text          string
+	next          Step  // the suggestion, which is one of the candidates for the advice
+	irreplaceable bool  // next does work that neither a later tick nor a listed remedy does
+	says          topic // what text and notes already say
+	notes         []string
+	also          []Step
 }
 
 // A topic is a set of facts that a note states, unless a finding does.
@@ -63,6 +63,7 @@ func Decide(facts Facts) Diagnosis {
 	f.all, f.shown = unfinishedWork(f)
 
 	tick := explainTick(f)
+	// A problem of the whole job, if there is one, becomes the main text instead of the tick.
 	lead := cmp.Or(lostJob(f, tick), obstacle(f, tick), laterFailure(f, tick), tick)
 	s := story{tick: tick, lead: lead}
 	steps := allSteps(f, s, chooseAdvice(f, s))
@@ -102,7 +103,7 @@ func explainTick(f *Facts) *finding {
 	for _, rule := range []func(*Facts) *finding{
 		broken, inFuture, beforeEpoch,
 		leftWork, completedOverGap, skippedByOperator,
-		ranWithTick(completed), unfinished, holding, queued, deadLetter, ranWithTick(ended),
+		ifTickKnown(completed), unfinished, holding, queued, deadLetter, ifTickKnown(ended),
 		paused, lastRun, requestFailed,
 		notDue, disabled, waiting, unpermitted, justDue, unreadable, beforeSchedule, covered, noTrace,
 	} {
@@ -113,9 +114,9 @@ func explainTick(f *Facts) *finding {
 	return neverRun(f)
 }
 
-// ranWithTick limits a rule to a known tick. Without one, the job's current state matters more than its
-// last run.
-func ranWithTick(rule func(*Facts) *finding) func(*Facts) *finding {
+// ifTickKnown returns a rule that applies only if the tick is known. Without a tick, the job's current state
+// matters more than its last run.
+func ifTickKnown(rule func(*Facts) *finding) func(*Facts) *finding {
 	return func(f *Facts) *finding {
 		if f.Tick.IsZero() {
 			return nil
@@ -124,7 +125,9 @@ func ranWithTick(rule func(*Facts) *finding) func(*Facts) *finding {
 	}
 }
 
-// lostJob leads with a trigger that was deleted, or that no longer takes the lock. The job cannot be run.
+// lostJob returns the main finding for a trigger that was deleted, or that no longer takes the lock, and
+// otherwise nil. The job cannot be run. If the operator asked about one tick, the reason code stays that
+// tick's.
 func lostJob(f *Facts, tick *finding) *finding {
 	if f.Lost == "" {
 		return nil
@@ -144,20 +147,21 @@ func lostJob(f *Facts, tick *finding) *finding {
 	return lost
 }
 
-// obstacle leads with a deployment that keeps the job from running or continuing, because advice about
-// the tick would have no effect.
+// obstacle returns the main finding for a deployment that keeps the job from running or continuing, because
+// advice about the tick would have no effect. It returns nil if there is no such problem, or if the tick is
+// running, blocked or paused.
 func obstacle(f *Facts, tick *finding) *finding {
-	open := f.Tick.After(f.State.Tick)
+	uncompleted := f.Tick.After(f.State.Tick)
 	found := &finding{reason: Blocked, next: f.inspect().introduce("After you correct the deployment, check it:"), says: jobFailing}
 	switch {
 	case tick.reason == Running, tick.reason == Blocked, tick.reason == Paused:
 		return nil
 	case f.Latest && f.Problem != "":
 		found.text = fmt.Sprintf("%s cannot run: %s.", f.Spec.Name, f.Problem)
-	case open && f.State.Chain != nil && len(f.NotContinued) > 0:
+	case uncompleted && f.State.Chain != nil && len(f.NotContinued) > 0:
 		found.text = fmt.Sprintf("%s is unfinished and cannot continue: %s.", f.name(), f.NotContinued[0])
 		found.says = notContinued
-	case open && f.Health.Obstacle != "":
+	case uncompleted && f.Health.Obstacle != "":
 		found.text = fmt.Sprintf("%s is unfinished: %s.", f.name(), f.Health.Obstacle)
 	case f.Latest && failsUnproven(f): // a manual run could repeat the work
 		found.text = fmt.Sprintf("%s is failing: %s.", f.Spec.Name, f.Health.Failure)
@@ -167,17 +171,19 @@ func obstacle(f *Facts, tick *finding) *finding {
 	return found
 }
 
-// failsUnproven reports whether a long job is failing because its code may take no lock.
+// failsUnproven reports whether a long job is failing because its code may take no lock. It is false if a run
+// has failed, because that run explains the failure.
 func failsUnproven(f *Facts) bool {
 	failing := f.Spec.FinishWithin > 0 && f.Health.Failure != ""
 	return failing && health.Unproven(f.Job, f.State) && !health.Failed(f.State, f.Now)
 }
 
-// laterFailure leads with a failure that followed the completed tick, such as a failed forced rerun.
-// The reason code still describes the tick.
+// laterFailure returns the main finding for a crash or failure that followed the completed tick, such as a
+// failed forced rerun, and otherwise nil. It applies only to a question about the job's current state. The
+// reason code still describes the tick.
 func laterFailure(f *Facts, tick *finding) *finding {
-	done := !f.Tick.IsZero() && !f.State.Tick.Before(f.Tick)
-	if !f.Latest || !done || tick.reason == Gap || f.Health.Closed != nil {
+	tickCompleted := !f.Tick.IsZero() && !f.State.Tick.Before(f.Tick)
+	if !f.Latest || !tickCompleted || tick.reason == Gap || f.Health.Closed != nil {
 		return nil
 	}
 	if f.holderDied() {

@@ -20,28 +20,29 @@ func (f *Facts) Remember(r *control.Record) {
 	if r == nil || !r.Tick.Equal(f.Tick) {
 		return
 	}
-	h := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
+	recorded := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
 	var source events.Kind
 	for i, d := range f.Runs {
-		header := d.About()
-		otherRun := header.RequestID != r.RequestID || header.At.Before(r.Started)
+		event := d.About()
+		otherRun := event.RequestID != r.RequestID || event.At.Before(r.Started)
 		if otherRun {
 			continue
 		}
-		if !header.At.Before(h.At) { // the event is as new as the record
+		upToDate := !event.At.Before(recorded.At)
+		if upToDate {
 			return
 		}
-		if began, is := d.(events.RunStarted); is { // the record replaces the run's start event
-			source = began.TickSource
+		if start, is := d.(events.RunStarted); is { // the record replaces the run's start event
+			source = start.TickSource
 			f.Runs = slices.Delete(f.Runs, i, i+1)
 			break
 		}
 	}
 	if r.Ended.IsZero() {
-		f.Runs = append(f.Runs, events.RunStarted{Header: h, Began: r.Started, LogStream: r.LogStream})
+		f.Runs = append(f.Runs, events.RunStarted{Header: recorded, Began: r.Started, LogStream: r.LogStream})
 	} else {
 		f.Runs = append(f.Runs, events.RunEnded{
-			Header: h, Began: r.Started, Outcome: r.Outcome, Error: r.Err,
+			Header: recorded, Began: r.Started, Outcome: r.Outcome, Error: r.Err,
 			TickSource: source, LogStream: r.LogStream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
 		})
 	}
@@ -53,36 +54,37 @@ func (f *Facts) SortRuns() {
 	slices.SortStableFunc(f.Runs, func(a, b events.Detail) int { return b.About().At.Compare(a.About().At) })
 }
 
-// BetterTick returns the tick of the job's last run, if that tick explains the job's state better than
-// diagnosis a does. Otherwise it returns the zero time.
-func (f *Facts) BetterTick(a Diagnosis) time.Time {
-	s := f.State
+// BetterTick returns another tick to diagnose, if it explains the job's current state better than the
+// diagnosis of f.Tick does. Otherwise it returns the zero time. The candidates are, in order: a long job's
+// unfinished tick, the completed tick whose run covered f.Tick, and a tick that the last run left unfinished.
+func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
+	lock := f.State
 	if !f.Latest {
 		return time.Time{}
 	}
-	if s.Chain != nil && !s.Chain.Tick.Equal(f.Tick) {
-		return s.Chain.Tick
+	if lock.Chain != nil && !lock.Chain.Tick.Equal(f.Tick) {
+		return lock.Chain.Tick
 	}
-	last := cmp.Or(s.Run, s.Prev)
+	last := cmp.Or(lock.Run, lock.Prev)
 	if last == nil {
 		return time.Time{}
 	}
-	coveredByLastRun := a.Reason == Covered && f.superseded() && last.Tick.Equal(s.Tick)
+	coveredByLastRun := diagnosis.Reason == Covered && f.superseded() && last.Tick.Equal(lock.Tick)
 	if coveredByLastRun { // a manual tick did the work
-		return s.Tick
+		return lock.Tick
 	}
-	lastCompleted := !last.Tick.After(s.Tick)
-	lastRunning := s.Held() && !f.holderDied()
+	lastCompleted := !last.Tick.After(lock.Tick)
+	lastRunning := lock.Held() && !f.holderDied()
 	if lastCompleted || last.Tick.Equal(f.Tick) || lastRunning {
 		return time.Time{}
 	}
 	// The last run has left another tick unfinished.
 	switch {
-	case last.Tick.After(f.Tick), a.Reason == JustDue, a.Reason == NotDue:
+	case last.Tick.After(f.Tick), diagnosis.Reason == JustDue, diagnosis.Reason == NotDue: // it is newer, or f.Tick needs nothing yet
 		return last.Tick
 	case last.Started.Before(f.Tick): // f.Tick is the more recent problem
 		return time.Time{}
-	case a.Reason == NoTrace, a.Reason == Unknown, a.Reason == Disabled:
+	case diagnosis.Reason == NoTrace, diagnosis.Reason == Unknown, diagnosis.Reason == Disabled: // f.Tick has no run to explain
 		return last.Tick
 	}
 	return time.Time{}
@@ -136,7 +138,8 @@ func (f *Facts) unrecorded() bool {
 	return len(f.Runs) == 0 && f.Letter == nil && !f.State.Pending.Equal(f.Tick)
 }
 
-// predatesAdoption reports whether the tick may have run before the function became a job.
+// predatesAdoption reports whether the tick may have run before the function became a job: it was due, it has
+// no record, and nothing shows that the function was already a job then.
 func (f *Facts) predatesAdoption() bool {
 	if f.Found == nil || f.Replaced != nil || !f.Due || f.wasJobAtTick() {
 		return false
@@ -145,10 +148,11 @@ func (f *Facts) predatesAdoption() bool {
 	return f.unrecorded() && mayBeEarlier
 }
 
-// wasJobAtTick reports whether the lock item shows a run of an earlier tick, and no later completion.
+// wasJobAtTick reports whether the lock item proves that the function was a job before the tick: its last
+// completed tick is earlier. Without a completed tick, the last run's tick counts.
 func (f *Facts) wasJobAtTick() bool {
-	earlier := cmp.Or(f.State.Tick, health.LastRun(f.State).Tick)
-	return !earlier.IsZero() && earlier.Before(f.Tick)
+	known := cmp.Or(f.State.Tick, health.LastRun(f.State).Tick)
+	return !known.IsZero() && known.Before(f.Tick)
 }
 
 // neverLocked reports whether no run of a discovered job's tick acquired the lock, so that an outage of the
@@ -183,8 +187,8 @@ func (f *Facts) mostRelevantRun() (found events.Detail) {
 	return found
 }
 
-// errorOf returns a run's error. For the last run of the job or of its worst partition, it prefers the
-// history's copy, unless the history has cut the end, which may be the cause.
+// errorOf returns a run's error. The lock item shortens errors, so for the last run of the job or of its worst
+// partition, it returns the history's copy if that is complete. It recognizes that run by its pointer.
 func (f *Facts) errorOf(r *control.Record) string {
 	if !f.hasWholeError() || r != health.Worst(f.State, f.Now).State.Prev {
 		return r.Err
@@ -192,6 +196,8 @@ func (f *Facts) errorOf(r *control.Record) string {
 	return f.WholeError
 }
 
+// hasWholeError reports whether the history has a copy of the last run's error, and has not cut off its end,
+// which may be the cause.
 func (f *Facts) hasWholeError() bool {
 	return f.WholeError != "" && !strings.HasSuffix(f.WholeError, "…")
 }

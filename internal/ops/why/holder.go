@@ -70,7 +70,8 @@ func canTakeOver(f *Facts) bool {
 	return lease <= maxWait && fitsTimeout
 }
 
-// awaitTakeover explains how to recover a dead holder's lock.
+// awaitTakeover explains how to recover a dead holder's lock: with a new run if that can take over soon, and
+// otherwise with a manual release.
 func awaitTakeover(f *Facts) Step {
 	lease := f.State.Lease
 	if !canTakeOver(f) {
@@ -89,7 +90,8 @@ func awaitTakeover(f *Facts) Step {
 	return repeatRun(f).introduce(text + ". To run it now:")
 }
 
-// queued diagnoses a tick that is queued in the lock item, waiting for another run to finish.
+// queued diagnoses a tick that is queued in the lock item, waiting for another run to finish. It returns nil
+// if the tick has already saved a cursor and the lock is free, because the tick's own run then explains more.
 func queued(f *Facts) *finding {
 	s := f.State
 	started := !s.Held() && s.CursorTick.Equal(f.Tick)
@@ -122,12 +124,11 @@ func broken(f *Facts) *finding {
 	}
 }
 
-// paused diagnoses a tick that was due while the job was paused, even if no skipped run was
-// recorded.
+// paused diagnoses a tick that was due during the current pause, even if no skipped run was recorded.
 func paused(f *Facts) *finding {
 	s := f.State
-	dueEarlier := s.Paused != nil && !f.Tick.IsZero() && s.Paused.At.After(f.Tick)
-	if !s.Rests || dueEarlier {
+	dueBeforePause := s.Paused != nil && !f.Tick.IsZero() && s.Paused.At.After(f.Tick)
+	if !s.Rests || dueBeforePause {
 		return nil
 	}
 	because := "its pause record is invalid"

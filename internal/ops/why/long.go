@@ -49,31 +49,33 @@ func explainChain(f *Facts) *finding {
 	return found
 }
 
-// halted diagnoses an unfinished tick that the observer does not continue now, or that is overdue.
+// halted diagnoses an unfinished tick that is being skipped, blocked, paused, stopped, overdue or waiting, in
+// that order. It returns nil otherwise. A failing tick does not count as waiting, because its failure explains
+// the wait.
 func halted(f *Facts, failing bool) *finding {
-	s := f.State
-	report := health.Assess(f.Job, s, history.Watched{}, time.Time{}, f.Now) // a started tick depends only on the lock
-	waitEnd := health.WaitUntil(s, f.Now)
+	lock := f.State
+	report := health.Assess(f.Job, lock, history.Watched{}, time.Time{}, f.Now) // a started tick depends only on the lock
+	waitEnd := health.WaitUntil(lock, f.Now)
 	halt := func(reason Reason, text string, next Step) *finding {
 		return &finding{reason: reason, text: f.name() + " " + text + ".", next: next}
 	}
 	resume := f.command("resume")
 	skip := f.change("progress", "--skip")
-	c := s.Chain
+	chain := lock.Chain
 	switch {
-	case c.Skipping:
+	case chain.Skipping:
 		return halt(Stopped, "is being skipped", skip.introduce("If the command that skips the tick was interrupted, run that command again:"))
-	case f.deployed() && f.Spec.Partitions == 0 && len(s.Partitions) > 0:
+	case f.deployed() && f.Spec.Partitions == 0 && len(lock.Partitions) > 0:
 		return halt(Blocked, "has unfinished partitions, but the job no longer sets Partitions",
 			skip.introduce("Deploy the job with Partitions until the tick is completed, or skip the tick:"))
-	case s.Rests && s.Paused != nil:
-		return halt(Paused, "is suspended because the job is paused "+f.words.Pause(*s.Paused), endOfPause(f))
-	case s.Rests:
+	case lock.Rests && lock.Paused != nil:
+		return halt(Paused, "is suspended because the job is paused "+f.words.Pause(*lock.Paused), endOfPause(f))
+	case lock.Rests:
 		return halt(Paused, "is suspended because the job is paused", endOfPause(f))
-	case c.StoppedBy != "" && f.Disabled:
-		return halt(Stopped, "was stopped by "+c.StoppedBy, resume.introduce("To continue:"))
-	case c.StoppedBy != "":
-		return halt(Stopped, "was stopped by "+c.StoppedBy, resume.introduce("The work continues at the next tick. To continue now:"))
+	case chain.StoppedBy != "" && f.Disabled:
+		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("To continue:"))
+	case chain.StoppedBy != "":
+		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("The work continues at the next tick. To continue now:"))
 	case !report.Overdue.IsZero():
 		found := halt(Overdue, "is overdue: "+report.Cause, afterDeadline(f, report, failing))
 		found.says = jobFailing // the cause includes the failure
@@ -82,22 +84,25 @@ func halted(f *Facts, failing bool) *finding {
 		return nil
 	}
 	text := "The observer continues the tick after the wait. To end the wait now:"
-	if !health.Resumes(s, f.Now) {
+	if !health.Resumes(lock, f.Now) {
 		text = "The FinishWithin period ends first, so the work continues at the first tick after the wait. To end the wait now:"
 	}
 	return halt(Continued, "is waiting: "+show.Wait(waitEnd, f.Zone), resume.introduce(text))
 }
 
-// afterDeadline returns the next step for an overdue tick.
+// afterDeadline returns the next step for an overdue tick. That is a resume, unless the tick is still being
+// continued without failures. Its loop may then never end, so the step is a pause.
 func afterDeadline(f *Facts, report health.Report, failing bool) Step {
+	newDeadline := f.command("resume").introduce("To continue now, with a new deadline:")
 	switch {
 	case failing: // only a new deadline helps
+		return newDeadline
 	case !health.WaitUntil(f.State, f.Now).IsZero():
 		return f.command("resume").introduce("To end the wait now:")
 	case health.Resumes(f.State, f.Now) && !report.Neglected(f.Now):
 		return f.change("pause").introduce("If the cursor does not approach the end of the data, pause the job:")
 	}
-	return f.command("resume").introduce("To continue now, with a new deadline:")
+	return newDeadline
 }
 
 // failedAttempt diagnoses the failure of the job or of its worst partition. It returns nil if neither is failing.

@@ -31,7 +31,8 @@ func progressNote(f *Facts) []string {
 	return []string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(s.Chain.Tick), show.Chain(s, f.Now))}
 }
 
-// tickNotes includes what happened to the tick, if the main text is about something else.
+// tickNotes returns the notes of the tick's finding. If the main text is about something else, that finding's
+// text comes first, unless it says only that the tick continues.
 func tickNotes(s story) []string {
 	if s.leadsWithTick() || s.tick.reason == Continued {
 		return s.tick.notes
@@ -66,6 +67,7 @@ func warnings(f *Facts) (notes []string) {
 		if r.Outcome == string(singleton.Completed) {
 			completions++
 		}
+		// The runs are newest first, so the second completion ends an earlier pass over the tick.
 		if completions > 1 || len(notes) == maxWarnings {
 			break
 		}
@@ -106,6 +108,7 @@ func disabledNote(f *Facts, reason Reason) []string {
 	return nil
 }
 
+// pauseNote says that the job is paused, unless the main text does.
 func pauseNote(f *Facts, reason Reason) []string {
 	s := f.State
 	switch {
@@ -118,6 +121,7 @@ func pauseNote(f *Facts, reason Reason) []string {
 	}
 }
 
+// holderNote names the lock's holder and says whether it is alive, unless the main text does.
 func holderNote(f *Facts, reason Reason) []string {
 	s := f.State
 	if !s.Held() || slices.Contains([]Reason{Running, DeadHolder, Queued}, reason) {
@@ -137,20 +141,21 @@ func holderNote(f *Facts, reason Reason) []string {
 
 // healthNotes says whether the job is failing or overdue, in the words of its alerts.
 func healthNotes(f *Facts, s story) (notes []string) {
-	h := f.Health
+	report := f.Health
 	reason := s.lead.reason
-	if h.Failure != "" && f.State.Chain != nil && !s.says(jobFailing) { // other failures are described with their run
-		notes = append(notes, "The job is failing: "+h.Failure+".")
+	if report.Failure != "" && f.State.Chain != nil && !s.says(jobFailing) { // other failures are described with their run
+		notes = append(notes, "The job is failing: "+report.Failure+".")
 	}
-	excused := reason == NoTrace && f.Due && f.Tick.Before(h.Since)
+	dueBeforeMonitoring := reason == NoTrace && f.Due && f.Tick.Before(report.Since)
 	switch {
-	case h.Overdue.IsZero() && excused:
+	case report.Overdue.IsZero() && dueBeforeMonitoring:
 		notes = append(notes, "This tick does not make the job overdue: it was due before a pause ended, or before the observer saw the current schedule.")
-	case h.Overdue.IsZero(), reason == Overdue, s.says(jobOverdue): // the job is not overdue, or the main text says that it is
-	case h.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless:
+	case report.Overdue.IsZero(), reason == Overdue, s.says(jobOverdue):
+		// No note: the job is not overdue, or the main text says that it is.
+	case report.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless:
 		notes = append(notes, "The job is overdue, and no later tick has completed.")
 	default:
-		notes = append(notes, "The job is overdue: tick "+f.words.Tick(h.Overdue)+" was not completed in time.")
+		notes = append(notes, "The job is overdue: tick "+f.words.Tick(report.Overdue)+" was not completed in time.")
 	}
 	return notes
 }
@@ -171,9 +176,10 @@ func deploymentNotes(f *Facts, s story) (notes []string) {
 	return notes
 }
 
-// runCautions warns about a suggested run. The remedy of a listed entry has its own warnings.
+// runCautions warns about a suggested run that may repeat a renamed job's work, or that needs a handler which
+// reads the event's time. It ignores the remedy of a listed entry, which has its own warnings.
 func runCautions(f *Facts, s story, steps []Step) (notes []string) {
-	suggestsRun := slices.ContainsFunc(steps, func(s Step) bool { return s.Command.effect == runs && !s.Command.listed })
+	suggestsRun := slices.ContainsFunc(steps, func(step Step) bool { return step.Command.effect == runs && !step.Command.listed })
 	if !suggestsRun {
 		return nil
 	}
@@ -182,14 +188,15 @@ func runCautions(f *Facts, s story, steps []Step) (notes []string) {
 		notes = append(notes, "If you renamed the function or its trigger, a first run repeats earlier work. Copy the old lock's progress with `progress --start-from` first.")
 	}
 	realTick := !f.Tick.IsZero() && s.lead.reason != NotDue
-	earlier := !f.Latest || f.superseded()
-	if realTick && earlier && !f.CatchesUp() && !f.Tickless {
+	earlierTick := !f.Latest || f.superseded()
+	if realTick && earlierTick && !f.CatchesUp() && !f.Tickless {
 		notes = append(notes, "Running an earlier tick "+health.NeedsEventTime+".")
 	}
 	return notes
 }
 
-// errorNote shows the history's copy of an error that the lock item has shortened.
+// errorNote shows the history's copy of an error that the lock item has shortened, unless a finding or another
+// note shows it. If that copy is also cut off, the note refers to the log.
 func errorNote(f *Facts, s story) []string {
 	last := health.Worst(f.State, f.Now).State.Prev
 	if f.WholeError == "" || last == nil {

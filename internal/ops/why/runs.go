@@ -46,19 +46,19 @@ func completed(f *Facts) *finding {
 // totalWork formats the running time of a completed tick, summed over its continued invocations. For a
 // forced rerun, it counts only the last invocation.
 func totalWork(f *Facts, last events.RunEnded) string {
-	n := 1
+	invocations := 1
 	for _, d := range f.Runs {
 		r, ended := d.(events.RunEnded)
 		continued := ended && r.Outcome == string(singleton.Continued)
 		if continued && !last.Forced {
-			n++
-			last.WorkedMS += r.WorkedMS
+			invocations++
+			last.WorkedMS += r.WorkedMS // last is a copy, which collects the sum
 		}
 	}
-	if n == 1 {
+	if invocations == 1 {
 		return worked(last)
 	}
-	return worked(last) + ", summed over " + show.Invocations(n)
+	return worked(last) + ", summed over " + show.Invocations(invocations)
 }
 
 func worked(r events.RunEnded) string { return show.Span(time.Duration(r.WorkedMS) * time.Millisecond) }
@@ -129,7 +129,8 @@ func interrupted(f *Facts, r events.RunEnded, verb string) *finding {
 	return found
 }
 
-// afterFailure returns the next step after a run that failed, was stopped, or had its lock released.
+// afterFailure returns the next step after a run that failed, was stopped, or had its lock released. The step
+// is to wait if Lambda will still retry the delivery, and otherwise to run the tick.
 func afterFailure(f *Facts, r events.RunEnded) Step {
 	attempts := 0 // retries of a delivery share its request ID
 	for _, d := range f.Runs {
@@ -159,19 +160,21 @@ func yielded(f *Facts, outcome string) bool {
 	return outOfTime && hasCursor
 }
 
-// repeatRun returns the command that repeats the tick's failed run. If the tick is completed, that run
-// was a rerun, and --force would turn a retry of skipped items into a repeat of all items. A rerun that
-// failed before its first checkpoint has stored no ID, so the skipped items decide.
+// repeatRun returns the command that repeats the tick's failed run. If the tick is not completed, that is an
+// ordinary run. Otherwise the failed run was either a retry of skipped items or a forced rerun, and the
+// command must match, because --force would repeat all items.
 func repeatRun(f *Facts) Command {
-	s := f.State
-	if f.Tick.IsZero() || f.Tick.After(s.Tick) {
+	lock := f.State
+	if f.Tick.IsZero() || f.Tick.After(lock.Tick) {
 		return f.runTick()
 	}
-	retry := slices.ContainsFunc(s.Skipped, func(item events.SkippedItem) bool { return item.Tick.Equal(f.Tick) })
-	if r := s.Rerun; r != nil && !r.Done && r.Tick.Equal(f.Tick) {
-		retry = itemloop.IsRetry(r.ID)
+	// The ID of the unfinished rerun says which kind it is. A rerun that failed before its first
+	// checkpoint has stored no ID, so it counts as a retry if the tick has skipped items.
+	retriesItems := slices.ContainsFunc(lock.Skipped, func(item events.SkippedItem) bool { return item.Tick.Equal(f.Tick) })
+	if rerun := lock.Rerun; rerun != nil && !rerun.Done && rerun.Tick.Equal(f.Tick) {
+		retriesItems = itemloop.IsRetry(rerun.ID)
 	}
-	if retry && f.deployed() {
+	if retriesItems && f.deployed() {
 		return f.run(f.Tick, health.RetryFlags(f.Tick)...)
 	}
 	return f.forceTick()
@@ -185,7 +188,7 @@ func requestFailed(f *Facts) *finding {
 		return nil
 	}
 	found := &finding{reason: Failed, text: requestFailure(f, r), next: runAfterError(f, r.Error), says: failedRequest}
-	if singleton.Outcome(r.Outcome).Err() {
+	if singleton.Outcome(r.Outcome).Err() { // an outcome that is an error is its own reason code
 		found.reason = Reason(r.Outcome)
 	}
 	return found
@@ -227,73 +230,74 @@ func died(f *Facts, r events.RunStarted) *finding {
 
 // deadLetter diagnoses a tick whose event is in a dead-letter queue.
 func deadLetter(f *Facts) *finding {
-	l := f.Letter
-	if l == nil {
+	letter := f.Letter
+	if letter == nil {
 		return nil
 	}
 	run, ended := f.mostRelevantRun().(events.RunEnded)
-	if ended && run.Outcome == string(singleton.Paused) && run.RequestID == l.RequestID {
+	if ended && run.Outcome == string(singleton.Paused) && run.RequestID == letter.RequestID {
 		return nil // an adopted function fails its ticks during a pause, and the pause is the reason
 	}
-	found := &finding{reason: DeadLetter, next: runAfterError(f, l.Error)}
-	how := fmt.Sprintf("failed all %d attempts", l.Attempts)
+	found := &finding{reason: DeadLetter, next: runAfterError(f, letter.Error)}
+	how := fmt.Sprintf("failed all %d attempts", letter.Attempts)
 	last := f.State.Prev
-	isLast := last != nil && last.RequestID == l.RequestID
+	fromLastRun := last != nil && last.RequestID == letter.RequestID
 	switch {
-	case l.Undelivered:
+	case letter.Undelivered:
 		found.reason = Undelivered
 		how = "could not be delivered to Lambda"
-	case l.Condition == "EventAgeExceeded":
+	case letter.Condition == "EventAgeExceeded":
 		how = "exceeded its maximum event age"
-	case l.Condition == "ZeroReservedConcurrency":
+	case letter.Condition == "ZeroReservedConcurrency":
 		// Operators set reserved concurrency to 0 while they restore the lock table.
 		how = "did not start, because its function has a reserved concurrency of 0,"
 		if f.UnthrottleCommand != "" {
 			found.next = Command{line: f.UnthrottleCommand}.introduce("The next tick will cover this interval. Unless the lock table is being restored, remove the concurrency limit:")
 		}
-	case isLast && yielded(f, last.Outcome):
+	case fromLastRun && yielded(f, last.Outcome):
 		how = "ran out of time"
 		found.next = f.runTick().introduce(resumeNow)
-	case l.Attempts == 1:
+	case letter.Attempts == 1:
 		how = "failed its only attempt"
 	}
 	found.text = f.name() + " " + how + " and is in the dead-letter queue."
-	if l.Error != "" {
-		found.text = fmt.Sprintf("%s %s and is in the dead-letter queue: %s.", f.name(), how, errtext.Plain(l.Error))
+	if letter.Error != "" {
+		found.text = fmt.Sprintf("%s %s and is in the dead-letter queue: %s.", f.name(), how, errtext.Plain(letter.Error))
 	}
-	if isLast && len(l.Error) >= len(f.WholeError) {
+	if fromLastRun && len(letter.Error) >= len(f.WholeError) { // the history's copy would add nothing
 		found.says = wholeError
 	}
 	return found
 }
 
-// lastFailure describes the job's last run if it started after the tick and did not complete. The
-// reason is the tick's.
-func lastFailure(f *Facts, reason Reason) string {
-	r := f.State.Prev
-	if r == nil || f.Tick.IsZero() || !r.Started.After(f.Tick) {
+// lastFailure describes the job's last run if it started after the tick and neither completed nor continued.
+// Otherwise it returns "". It also returns "" if the tick's finding, whose reason code is the argument,
+// already describes that run.
+func lastFailure(f *Facts, tickReason Reason) string {
+	last := f.State.Prev
+	if last == nil || f.Tick.IsZero() || !last.Started.After(f.Tick) {
 		return ""
 	}
-	if r.Outcome == string(singleton.Completed) || r.Outcome == string(singleton.Continued) {
+	if last.Outcome == string(singleton.Completed) || last.Outcome == string(singleton.Continued) {
 		return ""
 	}
 	// The function may also have been invoked for this tick, and failed while it was finishing an earlier tick.
-	invokedForTick := r.RequestID != "" && len(f.Runs) > 0 && f.Runs[0].About().RequestID == r.RequestID
-	ticksOwnRun := r.Tick.Equal(f.Tick) || invokedForTick
-	if reason != Completed && ticksOwnRun { // the tick's finding describes this run
+	invokedForTick := last.RequestID != "" && len(f.Runs) > 0 && f.Runs[0].About().RequestID == last.RequestID
+	ticksOwnRun := last.Tick.Equal(f.Tick) || invokedForTick
+	if tickReason != Completed && ticksOwnRun { // the tick's finding describes this run
 		return ""
 	}
-	run := "The last run, without a tick,"
-	if !r.Tick.IsZero() {
-		run = "The last run, for tick " + f.words.Tick(r.Tick) + ","
+	subject := "The last run, without a tick,"
+	if !last.Tick.IsZero() {
+		subject = "The last run, for tick " + f.words.Tick(last.Tick) + ","
 	}
-	if r.Ended.IsZero() {
-		return fmt.Sprintf("%s started at %s and recorded no result.", run, f.words.Time(r.Started))
+	if last.Ended.IsZero() {
+		return fmt.Sprintf("%s started at %s and recorded no result.", subject, f.words.Time(last.Started))
 	}
-	verb, _ := f.words.Outcome(singleton.Result{Outcome: singleton.Outcome(r.Outcome)})
-	text := fmt.Sprintf("%s %s at %s", run, verb, f.words.Time(r.Ended))
-	if r.Err != "" {
-		text += ": " + errtext.Plain(f.errorOf(r))
+	verb, _ := f.words.Outcome(singleton.Result{Outcome: singleton.Outcome(last.Outcome)})
+	text := fmt.Sprintf("%s %s at %s", subject, verb, f.words.Time(last.Ended))
+	if last.Err != "" {
+		text += ": " + errtext.Plain(f.errorOf(last))
 	}
 	return text + "."
 }

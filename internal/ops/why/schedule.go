@@ -76,7 +76,8 @@ func disabled(f *Facts) *finding {
 	return &finding{reason: Disabled, text: text, next: f.runTick().introduce(next + " To run it now:")}
 }
 
-// outsideDates diagnoses a tick before the schedule's start date or after its end date.
+// outsideDates diagnoses a tick of a schedule that has not started yet or has ended. It returns nil for a tick
+// that was due before the end.
 func outsideDates(f *Facts) *finding {
 	ended := !f.Ends.IsZero() && f.Ends.Before(f.Now)
 	if ended && !f.Tick.After(f.Ends) { // the tick was due before the end, so another rule explains it
@@ -101,12 +102,12 @@ func unpermitted(f *Facts) *finding {
 
 // justDue diagnoses a tick that became due so recently that its run may not be recorded yet.
 func justDue(f *Facts) *finding {
-	contends := f.Spec.Contend()
+	lockWait := f.Spec.Contend()
 	if f.State.Held() {
 		// The run may wait for the lock until it times out, for example under the Wait policy.
-		contends = max(contends, f.Spec.Timeout)
+		lockWait = max(lockWait, f.Spec.Timeout)
 	}
-	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > maxDeliveryDelay+contends {
+	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > maxDeliveryDelay+lockWait {
 		return nil
 	}
 	status := "no run is recorded yet"
@@ -136,8 +137,9 @@ func unreadable(f *Facts) *finding {
 	}
 }
 
-// beforeSchedule diagnoses a due time of the current schedule from before that schedule applied. The
-// job had another schedule then, or none, so a run could do the same day's work twice.
+// beforeSchedule diagnoses a due time of the current schedule from before that schedule applied. The job had
+// another schedule then, or none, so a run could do the same day's work twice. It applies only to a job that
+// had already run, and that does not catch up.
 func beforeSchedule(f *Facts) *finding {
 	changedLater := f.Due && f.Tick.Before(f.AdoptedBy) && f.Tick.Before(f.Health.Since)
 	latestIsSuperseded := f.Latest && f.superseded() // the completed tick is not on the current schedule
@@ -159,7 +161,8 @@ func beforeSchedule(f *Facts) *finding {
 	return found
 }
 
-// noTrace diagnoses a scheduled tick that has no record at all.
+// noTrace diagnoses a scheduled tick that has no record at all. It lists the possible causes, unless an outage
+// or the function's adoption explains the tick.
 func noTrace(f *Facts) *finding {
 	if !f.Due {
 		return nil
@@ -169,7 +172,7 @@ func noTrace(f *Facts) *finding {
 		return found
 	}
 	found.text = f.name() + " has no recorded run: the tick was not delivered, the function did not start or could not reach the lock table, or the run's events were lost."
-	if f.Logs != "" && !f.Adopted() { // see cautiously
+	if f.Logs != "" && !f.Adopted() { // for an adopted function, [cautiously] adds this advice
 		found.next.Text = fmt.Sprintf("Check the log group %s, then run the tick:", f.Logs)
 	}
 	return found

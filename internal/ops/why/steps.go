@@ -32,25 +32,27 @@ func allSteps(f *Facts, s story, advice []Step) []Step {
 	return unique
 }
 
-// withPrerequisites puts the steps that a run needs before the first step that runs the job.
+// withPrerequisites inserts the steps that a run needs before the first step that runs the job. A pause must
+// always end first. The lock must be freed only if that run is the main advice, because optional work is no
+// reason to stop another run.
 func withPrerequisites(f *Facts, steps []Step) []Step {
-	i := slices.IndexFunc(steps, func(s Step) bool { return s.Command.effect == runs })
-	if i < 0 {
+	firstRun := slices.IndexFunc(steps, func(s Step) bool { return s.Command.effect == runs })
+	if firstRun < 0 {
 		return steps
 	}
-	var first []Step
+	var prerequisites []Step
 	if f.State.Rests {
 		end := endOfPause(f)
-		first = append(first, end.Command.introduce("No run starts while the job is paused. "+end.Text))
+		prerequisites = append(prerequisites, end.Command.introduce("No run starts while the job is paused. "+end.Text))
 	}
-	if i == 0 { // optional work is no reason to stop a run
-		first = append(first, freeLock(f)...)
+	if firstRun == 0 {
+		prerequisites = append(prerequisites, freeLock(f)...)
 	}
-	if len(first) == 0 {
+	if len(prerequisites) == 0 {
 		return steps
 	}
-	run := steps[i].Command.introduce("Then: " + steps[i].Text)
-	return slices.Concat(steps[:i], first, []Step{run}, steps[i+1:])
+	run := steps[firstRun].Command.introduce("Then: " + steps[firstRun].Text)
+	return slices.Concat(steps[:firstRun], prerequisites, []Step{run}, steps[firstRun+1:])
 }
 
 // freeLock returns the steps that an operator must take to free the lock before running the
@@ -73,8 +75,9 @@ func freeLock(f *Facts) []Step {
 	}
 }
 
-// recoverFleet offers the command that recovers every job after an outage of the lock table. It does
-// nothing for a tick that is completed by then, so it cannot repeat the advice.
+// recoverFleet offers `run --due`, which recovers every job, if the advice runs a tick that an outage of the
+// lock table has or may have dropped. That command ignores a tick that is completed by then, so it cannot
+// repeat the advised run.
 func recoverFleet(f *Facts, s story, advice Step) []Step {
 	if !f.neverLocked() || advice.Command.effect != runs || f.superseded() {
 		return nil
@@ -82,7 +85,7 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 	if !f.Tick.After(f.Health.Since) { // the command omits a tick from before a schedule change or a resume
 		return nil
 	}
-	due := Command{line: f.FormatCommand("run", "", "--due")}
+	due := Command{line: f.FormatCommand("run", "", "--due")} // the command names no job
 	blockedWithoutHolder := s.lead.reason == Blocked && !f.State.Held()
 	unexplained := s.lead.reason == NoTrace || blockedWithoutHolder
 	switch {
@@ -130,14 +133,16 @@ func purgeQueues(f *Facts) (steps []Step) {
 	return steps
 }
 
-// recoveredFrom reports whether a run has completed the newest tick in the queue, or a later tick.
+// recoveredFrom reports whether a run has completed the newest tick in the queue, or a later tick. It is false
+// if the job is failing, if a gap reaches that tick, or if the newest tick is not known for certain.
 func recoveredFrom(f *Facts, q Queue) bool {
 	s := f.State
 	if q.More || q.Newest.IsZero() || f.Health.Failure != "" {
 		return false
 	}
 	skipped := s.Gap != nil && !s.Gap.To.Before(q.Newest)
-	return !q.Newest.After(s.Tick) && !skipped
+	reached := !q.Newest.After(s.Tick)
+	return reached && !skipped
 }
 
 // readLog returns the command that shows the log of the run that the diagnosis is about.
@@ -149,7 +154,8 @@ func readLog(f *Facts, s story) []Step {
 	return []Step{Command{line: f.LogCommand(stream, began)}.introduce("To read the run's log:")}
 }
 
-// runLog returns the log stream and start time of the job's failed run, or else of the tick's run.
+// runLog returns the log stream and start time of the job's last run, if that run failed and the question is
+// about the job's current state or a tick in progress. Otherwise it uses the tick's own run.
 func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 	lock := health.Worst(f.State, f.Now).State
 	tickInProgress := f.State.Chain != nil && f.Tick.After(f.State.Tick)

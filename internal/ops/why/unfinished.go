@@ -10,8 +10,9 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// unfinishedWork returns the job's list, and the part of it that the operator asked about. A question
-// about the job's current state includes earlier ticks, because an alert may be about one of them.
+// unfinishedWork returns the job's list, and the part of it that the operator asked about. A question about
+// the job's current state includes earlier ticks, because an alert may be about one of them. Without Health,
+// the list comes from the lock item and the tick's history alone.
 func unfinishedWork(f *Facts) (all, shown health.List) {
 	if !f.hasHealth() {
 		all = lockReport(f).WithRuns(f.History).Unfinished().Passed()
@@ -54,7 +55,8 @@ func hasRemedy(f *Facts, e health.Entry) bool {
 	return e.Kind != health.KindUnfinished && f.Lost == "" && len(e.Steps(f.Spec.Name)) > 0
 }
 
-// remedySteps returns an entry's commands. The first step also describes the entry.
+// remedySteps returns an entry's commands. If a rerun of its tick is unfinished, one step that resumes or
+// watches that rerun replaces them. The first step also describes the entry, unless the main text does.
 func remedySteps(f *Facts, s story, e health.Entry) []Step {
 	steps := entrySteps(f, e)
 	if r := f.State.Rerun; r != nil && !r.Done && rerunsOnly(e, r.Tick) {
@@ -65,10 +67,11 @@ func remedySteps(f *Facts, s story, e health.Entry) []Step {
 		}
 		steps[0].Command.listed = true
 	}
-	own := e.Includes(f.Tick)
+	includesTick := e.Includes(f.Tick)
 	switch {
-	case own && s.says(workLeft) && e.Kind == health.KindWorkLeft: // the main text describes the entry
-	case own && s.says(skippedOnPurpose):
+	case includesTick && s.says(workLeft) && e.Kind == health.KindWorkLeft:
+		// The text stays as it is, because the main text describes the entry.
+	case includesTick && s.says(skippedOnPurpose):
 		steps[0].Text = sentence(e.Text()) + " The skip was on purpose, so run it only if you need that work after all. " + steps[0].Text
 	default:
 		steps[0].Text = sentence(e.Text()) + " " + steps[0].Text
@@ -86,7 +89,8 @@ func rerunsOnly(e health.Entry, tick time.Time) bool {
 func entrySteps(f *Facts, e health.Entry) (steps []Step) {
 	for i, step := range e.Steps(f.Spec.Name) {
 		command := Command{line: f.FormatCommand(step.Args...), tick: e.Last, listed: true}
-		if i == 0 && e.Remedy.Action != health.NoAction {
+		isRemedy := i == 0 && e.Remedy.Action != health.NoAction // any other step closes the entry
+		if isRemedy {
 			command.effect = runs
 		}
 		if command.effect == runs && !f.deployed() {
@@ -118,8 +122,8 @@ func getsOwnStep(f *Facts, advice Command, e health.Entry) bool {
 	return hasRemedy(f, e) && !dealsWith(f, advice, e) && f.Replaced == nil
 }
 
-// dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it.
-// The list itself ensures that its remedies do not overlap.
+// dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it. It is
+// false for a command from the list, because the list ensures that its remedies do not overlap.
 func dealsWith(f *Facts, c Command, e health.Entry) bool {
 	switch {
 	case c.listed:
@@ -170,14 +174,14 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 
 // described reports whether the main text or a step describes an entry.
 func described(f *Facts, s story, advice Command, e health.Entry) bool {
-	own := e.Includes(f.Tick)
+	includesTick := e.Includes(f.Tick)
 	oneOpenTick := e.Open && e.Kind == health.KindMissed && e.Count == 1
 	switch {
 	case e.Kind == health.KindUnfinished: // see healthNotes and runNotes
 		return true
-	case own && oneOpenTick:
+	case includesTick && oneOpenTick:
 		return true
-	case own && e.Kind == health.KindWorkLeft && s.says(workLeft):
+	case includesTick && e.Kind == health.KindWorkLeft && s.says(workLeft):
 		return true
 	}
 	return getsOwnStep(f, advice, e)
@@ -204,7 +208,8 @@ func notices(f *Facts) (all []health.Notice) {
 	return all
 }
 
-// missedTicks returns [Diagnosis.Missed].
+// missedTicks returns [Diagnosis.Missed]: all missed ticks for a question about the job's current state, and
+// otherwise only the requested tick, if it was missed.
 func missedTicks(f *Facts) []health.MissedTicks {
 	if f.Latest {
 		return f.Health.Missed

@@ -19,16 +19,17 @@ func disabledFollower(f *Facts) *finding {
 // completedOverGap diagnoses a tick of a job with After whose handler ran although its interval has a
 // gap, such as a skipped upstream tick. A rerun that covers the gap ends this diagnosis.
 func completedOverGap(f *Facts) *finding {
-	r, found := f.completion()
+	run, found := f.completion()
 	gap := f.State.Gap
-	if f.Spec.After == "" || !found || r.Forced {
+	if f.Spec.After == "" || !found || run.Forced {
 		return nil
 	}
 	if gap == nil || gap.From.IsZero() {
 		return nil
 	}
-	// The stored bounds are rounded outward to seconds.
-	endsBeforeInterval := gap.To.Sub(r.Since) < time.Second
+	// The gap must overlap the run's interval, (run.Since, f.Tick]. Its stored bounds are rounded outward,
+	// so each comparison allows for a second.
+	endsBeforeInterval := gap.To.Sub(run.Since) < time.Second
 	startsAfterTick := f.Tick.Sub(gap.From) < time.Second
 	if endsBeforeInterval || startsAfterTick {
 		return nil
@@ -36,18 +37,19 @@ func completedOverGap(f *Facts) *finding {
 	if len(f.all.Of(gap.To).Entries) == 0 { // an operator has closed the gap
 		return nil
 	}
-	withinInterval := !gap.To.After(f.Tick) && gap.From.Sub(r.Since) > -time.Second
+	withinInterval := !gap.To.After(f.Tick) && gap.From.Sub(run.Since) > -time.Second
 	interval := f.words.Interval("the time from ", gap.From, gap.To)
 	rerun := f.forceTick()
 	rerun.tick = gap.To // it does the work of the gap's entry
 	return &finding{
-		reason: Gap, text: fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.name(), f.words.Time(r.At), interval),
-		next:  rerun.introduce(fmt.Sprintf("Rerun that period of %s first. Then run this tick again:", upstreamNames(f))),
-		final: withinInterval, // otherwise the gap also includes other ticks
+		reason: Gap, text: fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.name(), f.words.Time(run.At), interval),
+		next:          rerun.introduce(fmt.Sprintf("Rerun that period of %s first. Then run this tick again:", upstreamNames(f))),
+		irreplaceable: withinInterval, // otherwise the gap also includes other ticks
 	}
 }
 
-// waiting diagnoses a tick of a job with After that its upstream jobs have not completed.
+// waiting diagnoses a tick that a job with After has not started. The cause is an invalid setting, an upstream
+// job that has not completed the tick, or an observer that has not started it.
 func waiting(f *Facts) *finding {
 	ranWithoutTick := f.Tick.IsZero() && f.State.Prev != nil
 	if f.Spec.After == "" || f.superseded() || ranWithoutTick {
