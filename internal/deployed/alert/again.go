@@ -5,28 +5,31 @@ import (
 	"time"
 )
 
-// failsAgain reports whether a job with an open alert has a new problem after an operator's skip or
-// resume. The operator considers the reported problem solved, so the new one needs its own alert.
+// failsAgain reports whether a job with an open alert has a new problem after an operator's skip, resume
+// or cursor edit. The operator considers the reported problem solved, so the new one needs its own
+// alert.
 func (r Record) failsAgain(o Observation, now time.Time) bool {
 	if r.Cause == 0 || (r.State != Failing && r.State != Overdue) {
 		return false
 	}
-	at, tick := o.Onset(now)
+	onset, tick := o.Onset(now)
 	// The lock item shows a skip even if its event was lost.
-	if g := o.Lock.Gap; g != nil && !g.From.IsZero() {
+	if gap := o.Lock.Gap; gap != nil && !gap.From.IsZero() {
 		reported := time.UnixMilli(r.CauseTick)
-		reportedTickSkipped := reported.After(g.From) && !reported.After(g.To)
-		if reportedTickSkipped && tick.After(g.To) {
+		reportedTickSkipped := reported.After(gap.From) && !reported.After(gap.To)
+		if reportedTickSkipped && tick.After(gap.To) {
 			return true
 		}
 	}
 	resumed, edited := o.Interventions()
+	// r.Cause is the onset of the reported problem, and r.Paused is the start of a pause during it.
 	actions := []int64{r.Paused, resumed.UnixMilli(), edited.UnixMilli()}
-	betweenProblems := func(acted int64) bool { return r.Cause < acted && acted < at.UnixMilli() }
+	betweenProblems := func(acted int64) bool { return r.Cause < acted && acted < onset.UnixMilli() }
 	return slices.ContainsFunc(actions, betweenProblems)
 }
 
-// withCause stores the evidence of the problem that the record reports.
+// withCause stores the time and the tick of the job's current problem, so that a later check can
+// distinguish a new problem from it. An unknown time becomes now, and an unknown tick becomes 0.
 func (r Record) withCause(o Observation, now time.Time) Record {
 	at, tick := o.Onset(now)
 	if at.IsZero() {

@@ -119,7 +119,7 @@ func (r Record) Disappear() Record {
 // Observation is the result of polling a job.
 type Observation struct {
 	health.Report
-	Trigger      string // the job's history.Watched.Trigger
+	Trigger      string // how the trigger was turned off, or empty; see history.Watched.Trigger
 	TriggerName  string // the rule or schedule of a discovered job
 	Incomplete   bool   // a read failed, so the job may have other problems
 	Full         bool   // the poll has looked for missed ticks and gaps
@@ -130,12 +130,18 @@ type Observation struct {
 	Gap *health.Notice
 }
 
-// Problem returns the job's most serious problem, or Healthy. A started tick continues while the
-// trigger is off, so its problems come first if the trigger was already reported.
+// readFailed reports whether the poll could not read all of the job's data. Such a poll can find a
+// problem, but cannot show that the job is healthy.
+func (o Observation) readFailed() bool { return o.Incomplete }
+
+// Problem returns the job's most serious problem: Disabled, then Overdue, then Failing, or else Healthy.
+// If an alert has already reported the disabled trigger, the problem of a started tick comes first,
+// because that tick continues while the trigger is off.
 func (o Observation) Problem(offReported bool) (_ State, reason string) {
 	startedTickFails := o.Lock.Chain != nil && (!o.Overdue.IsZero() || o.Failure != "")
+	triggerOff := o.Trigger != ""
 	switch {
-	case o.Trigger != "" && (!offReported || !startedTickFails):
+	case triggerOff && (!offReported || !startedTickFails):
 		return Disabled, fmt.Sprintf("%s was %s, so no new tick starts", cmp.Or(o.TriggerName, "its schedule"), o.Trigger)
 	case !o.Overdue.IsZero():
 		return Overdue, fmt.Sprintf("tick %s did not complete in time: %s", formatTime(o.Overdue), o.Cause)
@@ -145,7 +151,8 @@ func (o Observation) Problem(offReported bool) (_ State, reason string) {
 	return Healthy, ""
 }
 
-// Next returns r updated with the job's health in o. See also [Record.NeedsAlert].
+// Next returns r updated with the job's health in o, and with the news that its next alert must mention.
+// [Record.NeedsAlert] reports whether to publish the result.
 func (r Record) Next(o Observation, now time.Time) Record {
 	next := r.nextState(o, now)
 	if next.subject == closed { // any other news follows at the next check

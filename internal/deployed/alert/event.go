@@ -68,10 +68,13 @@ type Origin struct {
 // event returns the event for a record's alert, without the tag.
 func (o Origin) event(r Record, action, function string, at time.Time) Event {
 	_, reason := r.Change()
-	lock := sha256.Sum256([]byte(o.Scope + "\n" + r.Job.Name)) // a lock's name can exceed a pager's limit
+	lockHash := sha256.Sum256([]byte(o.Scope + "\n" + r.Job.Name)) // a lock's name can exceed a pager's limit
+	jsonSafe := func(line string) string { return strings.Map(inJSONString, line) }
+	shortHeadline := cut.Middle(plainText(r.headline()), maxSummary/4)
+	shortReason := cut.Middle(plainText(reason), maxSummary*3/4-len(": "))
 	return Event{
 		Action:   action,
-		Key:      fmt.Sprintf("solotick/%s/%s/%x", o.Home.AccountID, o.Home.Region, lock[:16]),
+		Key:      fmt.Sprintf("solotick/%s/%s/%x", o.Home.AccountID, o.Home.Region, lockHash[:16]),
 		Job:      r.Name(),
 		Function: function,
 		Account:  o.Home.AccountID,
@@ -79,13 +82,14 @@ func (o Origin) event(r Record, action, function string, at time.Time) Event {
 		State:    r.kind().event,
 		Cause:    cut.Middle(reason, 2*maxLine),
 		At:       at.UTC().Truncate(time.Millisecond),
-		Command:  o.Topic.command(r, func(line string) string { return strings.Map(inJSONString, line) }),
-		Summary:  cut.Middle(plainText(r.headline()), maxSummary/4) + ": " + cut.Middle(plainText(reason), maxSummary*3/4-2),
+		Command:  o.Topic.command(r, jsonSafe),
+		Summary:  shortHeadline + ": " + shortReason,
 		Runbook:  r.runbook(),
 	}
 }
 
-// inJSONString replaces a character that a JSON string cannot contain unescaped.
+// inJSONString is a [strings.Map] function for the characters that a JSON string cannot contain
+// unescaped. It drops a double quote, and replaces the others.
 func inJSONString(r rune) rune {
 	switch {
 	case r == '"':
@@ -98,8 +102,8 @@ func inJSONString(r rune) rune {
 	return r
 }
 
-// plainText makes text safe for an input transformer, which does not escape values. It also
-// replaces angle brackets, which mark the transformer's variables.
+// plainText makes text safe for an input transformer, which does not escape values. It removes all
+// quotes, and replaces angle brackets, which mark the transformer's variables.
 func plainText(text string) string {
 	text = strings.ReplaceAll(text, `\"`, `"`) // otherwise the backslash would become a slash
 	text = strings.Map(inJSONString, text)

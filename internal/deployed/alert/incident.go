@@ -58,11 +58,12 @@ type Update struct {
 // disagrees with the job's health, as after an upgrade or a lost write. It reports whether the
 // incident has changed.
 func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
-	if u.At.UnixMilli() < in.Changed {
+	staleCheck := u.At.UnixMilli() < in.Changed
+	if staleCheck {
 		return in, false
 	}
 	r := u.After
-	id := "" // only an alert has one
+	id := "" // stays empty for a missing trigger or resolve
 	switch {
 	case u.Alerts:
 		id = u.id()
@@ -73,6 +74,7 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 			return in, false
 		}
 	default: // the incident agrees with the job's health
+		// The alert is no longer pending, so the same change may be queued again in the future.
 		changed := in.Last != ""
 		in.Last = ""
 		return in, changed
@@ -87,20 +89,25 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	return o.queue(in, r, u), true
 }
 
+// hasProblem reports whether the job's state needs an open incident. It is false if the job is paused
+// or could not be read, because the stored state may then be out of date.
 func (u Update) hasProblem() bool {
 	state := u.After.State
-	return state != Healthy && state != Disappeared && !u.Observation.Paused && !u.Observation.Incomplete
+	return state != Healthy && state != Disappeared && !u.Observation.Paused && !u.Observation.readFailed()
 }
 
-// catchUp returns the next record for an open incident whose job is healthy, according to its own record.
+// catchUp advances the incident's copy of the record, after the job's own record has become healthy. The
+// caller resolves the incident if the result is Healthy too.
 func (in Incident) catchUp(u Update) Record {
-	if u.After.Closed > in.Record.Closed {
+	closedSinceTrigger := u.After.Closed > in.Record.Closed
+	if closedSinceTrigger {
 		return in.Record.dismiss(u.After.Reason)
 	}
 	return in.Record.nextState(u.Observation, u.At)
 }
 
-// action returns the action of the event for a record's alert.
+// action returns Trigger for an alert about a problem, Resolve for an alert that ends the incident, and
+// Notice for any other alert.
 func (in Incident) action(r Record) string {
 	subject, _ := r.Change()
 	onlyNews := subject != r.State // such as skipped items
@@ -116,7 +123,8 @@ func (in Incident) action(r Record) string {
 	return Trigger
 }
 
-// queue adds the events for a record's alert.
+// queue adds the event for a record's alert to Unsent. A trigger opens the incident, and a resolve
+// closes it. If a recovery leaves unexpected missed ticks, a notice about them follows the resolve.
 func (o Origin) queue(in Incident, r Record, u Update) Incident {
 	action := in.action(r)
 	in.Unsent = enqueue(in.Unsent, o.event(r, action, in.Function, u.At))
@@ -124,10 +132,11 @@ func (o Origin) queue(in Incident, r Record, u Update) Incident {
 	case Trigger:
 		in.Open = true
 		in.Record = r
-		// This copy only decides the recovery. Checks do not update it, so it must not wait for one.
-		in.Record.Recovered = 0
-		in.Record.QuietSince = u.At.Add(-missedWait).UnixMilli()
-		in.Record.SkippedKeys = ""
+		// catchUp uses this copy to decide whether the job has recovered. Later checks do not update
+		// the copy, so turn off both delays of a recovery: the job's own record has already waited.
+		in.Record.Recovered = 0                                  // the job does not count as flapping
+		in.Record.QuietSince = u.At.Add(-missedWait).UnixMilli() // the wait for missed ticks is already over
+		in.Record.SkippedKeys = ""                               // large, and not needed for a recovery
 	case Resolve:
 		in.Open = false
 		if notice, found := r.missedNotice(u.Observation); found { // a pager shows no text of a resolve
@@ -137,7 +146,8 @@ func (o Origin) queue(in Incident, r Record, u Update) Incident {
 	return in
 }
 
-// id identifies a change. It ignores the reason for a state, which can differ between checks.
+// id returns a hash of the previous record and the alert's subject, which is equal in all checks that
+// find the same change. It ignores the reason for a state, which can differ between checks.
 //
 // An earlier release may have queued the change, so the hashed text must not change. It is how those
 // releases printed a stored [Record].
@@ -152,6 +162,7 @@ func (u Update) id() string {
 		r.Skipped, r.SkippedThrough, r.SkippedKeys, r.SkipsReported, r.SkippedAgain, r.Undone, r.Ignored,
 		r.Gap, r.GapReported, r.Missed, r.MissedReported, r.Cause, r.CauseTick, r.Paused,
 	})
+	// Replace the slice's brackets with a struct's braces, and add the zero values of the unexported fields.
 	before := "{" + fields[1:len(fields)-1] + " false <nil> <nil> false false <nil>}"
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, before, subject, reason)))[:32]
 }
@@ -166,13 +177,14 @@ func enqueue(unsent []Event, e Event) []Event {
 	unsent = slices.DeleteFunc(slices.Clone(unsent), replaced)
 	unsent = append(unsent, e)
 	if len(unsent) > maxUnsent {
-		oldest := slices.IndexFunc(unsent, func(e Event) bool { return e.Action == Notice })
-		return slices.Delete(unsent, oldest, oldest+1)
+		oldestNotice := slices.IndexFunc(unsent, func(e Event) bool { return e.Action == Notice })
+		return slices.Delete(unsent, oldestNotice, oldestNotice+1)
 	}
 	return unsent
 }
 
-// Due returns the events to publish now: all notices, and at most one trigger or resolve.
+// Due returns the events to publish now: all notices, and the oldest trigger or resolve unless Hold is
+// in the future.
 func (in Incident) Due(now time.Time) (due []Event) {
 	held := now.UnixMilli() < in.Hold
 	for _, e := range in.Unsent {
@@ -180,13 +192,15 @@ func (in Incident) Due(now time.Time) (due []Event) {
 			due = append(due, e)
 		}
 		if e.Action != Notice {
-			held = true
+			held = true // any later trigger or resolve waits for this one
 		}
 	}
 	return due
 }
 
-// Attempted records an attempt to publish an event from [Incident.Due] with a tag.
+// Attempted records an attempt to publish an event from [Incident.Due] with a tag. An accepted event
+// leaves Unsent. If it is a trigger or resolve that was late or leaves other events unsent, the next
+// trigger or resolve must wait for eventSpacing.
 func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) Incident {
 	in.TagFailed = 0
 	if e.Action == Trigger { // even a failed request may have published the event
@@ -206,7 +220,8 @@ func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) 
 	return in
 }
 
-// Idle reports whether the incident can be deleted.
+// Idle reports whether the incident can be deleted: it is closed, has no unsent events, and has been
+// inactive for keepIdle.
 func (in Incident) Idle(now time.Time) bool {
 	lastActive := time.UnixMilli(max(in.Changed, in.Hold))
 	return !in.Open && len(in.Unsent) == 0 && now.Sub(lastActive) > keepIdle
@@ -224,6 +239,7 @@ func (o Origin) Test(job, function, tag string, now time.Time) (Record, Event, I
 	trigger := o.event(r, Trigger, function, now)
 	resolve := trigger
 	resolve.Action = Resolve
-	incident := Incident{Record: r, Function: function, Unsent: []Event{resolve}, Tag: &tag, Hold: now.Add(testDuration).UnixMilli()}
+	resolveAt := now.Add(testDuration)
+	incident := Incident{Record: r, Function: function, Unsent: []Event{resolve}, Tag: &tag, Hold: resolveAt.UnixMilli()}
 	return r, trigger, incident
 }

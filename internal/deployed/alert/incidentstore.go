@@ -52,9 +52,9 @@ func (s Incidents) Exclusively(ctx context.Context, publish func(context.Context
 // incident since it was loaded, Change calls change again with that check's result.
 func (s Incidents) Change(ctx context.Context, lock string, loaded Incident, change func(Incident) (Incident, bool)) error {
 	const attempts = 5
-	return conditional.Retry(attempts, func(previous *conditional.Conflict) error {
-		if previous != nil {
-			loaded = decodeIncident(previous.Item)
+	return conditional.Retry(attempts, func(conflict *conditional.Conflict) error {
+		if conflict != nil {
+			loaded = decodeIncident(conflict.Item)
 		}
 		next, changed := change(loaded)
 		if !changed {
@@ -89,19 +89,27 @@ func (s Incidents) put(ctx context.Context, lock string, in Incident, expected s
 	item := s.store.Table.Key(keyPrefix+s.store.Scope, lock)
 	item[attrRecord] = attribute.String(string(text))
 	item[attrVersion] = attribute.String(in.Version)
+	expected = cmp.Or(expected, "none") // a new incident has no version, and "none" matches no stored version
 	_, err = s.store.Table.Client.PutItem(ctx, &dynamodb.PutItemInput{
-		TableName: &s.store.Table.Name, Item: item, ConditionExpression: new("attribute_not_exists(#v) OR #v = :v"),
-		ExpressionAttributeNames: map[string]string{"#v": attrVersion}, ExpressionAttributeValues: lockkit.Item{":v": attribute.String(cmp.Or(expected, "none"))},
+		TableName:                           &s.store.Table.Name,
+		Item:                                item,
+		ConditionExpression:                 new("attribute_not_exists(#v) OR #v = :v"),
+		ExpressionAttributeNames:            map[string]string{"#v": attrVersion},
+		ExpressionAttributeValues:           lockkit.Item{":v": attribute.String(expected)},
 		ReturnValuesOnConditionCheckFailure: types.ReturnValuesOnConditionCheckFailureAllOld,
 	})
 	return err
 }
 
-// Delete deletes an incident, unless it has changed since it was loaded.
+// Delete deletes an incident. If the incident has changed since it was loaded, Delete keeps it and
+// returns nil.
 func (s Incidents) Delete(ctx context.Context, in Incident) error {
 	_, err := s.store.Table.Client.DeleteItem(ctx, &dynamodb.DeleteItemInput{
-		TableName: &s.store.Table.Name, Key: s.store.Table.Key(keyPrefix+s.store.Scope, in.Record.Job.Name), ConditionExpression: new("#v = :v"),
-		ExpressionAttributeNames: map[string]string{"#v": attrVersion}, ExpressionAttributeValues: lockkit.Item{":v": attribute.String(in.Version)},
+		TableName:                 &s.store.Table.Name,
+		Key:                       s.store.Table.Key(keyPrefix+s.store.Scope, in.Record.Job.Name),
+		ConditionExpression:       new("#v = :v"),
+		ExpressionAttributeNames:  map[string]string{"#v": attrVersion},
+		ExpressionAttributeValues: lockkit.Item{":v": attribute.String(in.Version)},
 	})
 	if err != nil && !conditional.Failed(err) {
 		return fmt.Errorf("delete the incident of job %q in table %q: %w", in.Record.Name(), s.store.Table.Name, err)

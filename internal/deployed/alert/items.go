@@ -18,17 +18,18 @@ const withSkips State = "with skipped items"
 
 // itemNews is what one alert says about a job's items.
 type itemNews struct {
-	skips  health.Skips
-	retry  []health.Step // the remedy for the newest tick of skips
-	only   bool          // the job's state has not changed
-	failed []health.Item // set if the job has become failing or overdue
+	skips     health.Skips
+	retry     []health.Step // the remedy for the newest tick of skips
+	sameState bool          // the job has no new state or problem, so the items are the alert's subject
+	failed    []health.Item // set if the job has become failing or overdue
 }
 
-// withItems adds the job's newly skipped and failed items. The before argument is the job's last
-// reported state.
+// withItems sets the items that the next alert mentions: skipped items that are not yet reported, and
+// the failed items of a job that has just become failing or overdue. It counts the skipped items as
+// reported. The before argument is the job's last reported state.
 func (r Record) withItems(o Observation, before State, now time.Time) Record {
-	news := itemNews{only: r.State == before && !r.again}
-	if !o.Paused && !o.Incomplete {
+	news := itemNews{sameState: r.State == before && !r.again}
+	if !o.Paused && !o.readFailed() {
 		news.skips = health.NewSkips(o.Lock, r.Skipped, time.UnixMilli(r.SkippedThrough))
 		r.Skipped = news.skips.Total
 		if news.skips.New > 0 {
@@ -37,7 +38,8 @@ func (r Record) withItems(o Observation, before State, now time.Time) Record {
 		r, news.skips = r.withoutKnownSkips(news.skips, o, now)
 		news.retry = r.retrySteps(o, ticksOf(news.skips.Items))
 	}
-	if !news.only && (r.State == Failing || r.State == Overdue) {
+	newProblem := !news.sameState && (r.State == Failing || r.State == Overdue)
+	if newProblem {
 		news.failed = health.FailedItems(o.Lock, now)
 	}
 	r.items = nil
@@ -47,21 +49,22 @@ func (r Record) withItems(o Observation, before State, now time.Time) Record {
 	return r
 }
 
-// retrySteps returns the list's remedy for the skipped items of the first of the ticks.
+// retrySteps returns the steps that retry the skipped items of ticks[0], which is the newest tick. It
+// returns nil if there are no ticks, or the job's unfinished work does not list that tick.
 func (r Record) retrySteps(o Observation, ticks []time.Time) []health.Step {
-	for _, e := range o.entries(health.KindSkippedItems) {
-		if len(ticks) == 0 || !e.Includes(ticks[0]) {
+	for _, entry := range o.entries(health.KindSkippedItems) {
+		if len(ticks) == 0 || !entry.Includes(ticks[0]) {
 			continue
 		}
 		// A check does not always read how many more items a tick has skipped, and that changes the remedy.
-		mayHaveMore := len(e.Items) >= events.MaxSkipped && e.Count == 1 && e.Unrecorded == 0
+		mayHaveMore := len(entry.Items) >= events.MaxSkipped && entry.Count == 1 && entry.Unrecorded == 0
 		if mayHaveMore {
 			return []health.Step{{
 				Text: "The tick may have skipped more items than are recorded. To get the command that handles them all:",
 				Args: []string{"why", r.Name()},
 			}}
 		}
-		return e.Steps(r.Name())
+		return entry.Steps(r.Name())
 	}
 	return nil
 }
@@ -73,24 +76,28 @@ const (
 	maxKnownKeys     = 200
 )
 
-// withoutKnownSkips returns the skips to report now. If all their listed keys were reported before,
-// it holds them back until repeatSkipsEvery has passed, and adds them to the next report.
+// withoutKnownSkips returns the skips to report now, and a record that remembers their keys. If all
+// their listed keys were reported before, it returns no skips until repeatSkipsEvery has passed.
+// SkippedAgain counts the skips that it holds back, and the next report includes them.
 func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Time) (Record, health.Skips) {
 	hashes, _ := base64.RawURLEncoding.DecodeString(r.SkippedKeys) // a key that is lost is only reported again
 	known := itemloop.KeySet(hashes)
-	keysUnlisted := skips.New > 0 && len(skips.Items) == 0
+	keysUnlisted := skips.New > 0 && len(skips.Items) == 0 // an unlisted key may be new
 	isNew := func(item events.SkippedItem) bool { return !known.Has(item.Key) }
 	hasNewKey := keysUnlisted || slices.ContainsFunc(skips.Items, isNew)
 	reportedRecently := now.Sub(time.UnixMilli(r.SkipsReported)) < repeatSkipsEvery
 
 	skips.New += r.SkippedAgain
-	if skips.New == 0 || (!hasNewKey && reportedRecently) {
+	holdBack := !hasNewKey && reportedRecently
+	if skips.New == 0 || holdBack {
 		r.SkippedAgain = skips.New
 		return r, health.Skips{}
 	}
 	if r.SkippedAgain > 0 { // the lock item may still list some of the skips that were held back
-		unreported := health.NewSkips(o.Lock, max(skips.Total-skips.New, 0), time.Time{})
-		heldBack := slices.DeleteFunc(unreported.Items, func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) })
+		reportedCount := max(skips.Total-skips.New, 0)
+		unreported := health.NewSkips(o.Lock, reportedCount, time.Time{})
+		alreadyListed := func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) }
+		heldBack := slices.DeleteFunc(unreported.Items, alreadyListed)
 		skips.Items = slices.Concat(heldBack, skips.Items)
 	}
 	skips.Items = newKeysFirst(skips.Items, known)
@@ -123,18 +130,20 @@ func (r Record) NeedsAlert(before Record) bool {
 	return stateChanged || hasNews
 }
 
-// itemChange is like [Record.Change], but ignores notices.
+// itemChange returns the subject and the reason of the record's alert, ignoring notices. Skipped items
+// are the subject if the job's state has not changed. Otherwise they only extend the reason.
 func (r Record) itemChange() (_ State, reason string) {
 	switch {
 	case r.items == nil || r.items.skips.New == 0:
 		return r.State, r.Reason
-	case r.items.only:
+	case r.items.sameState:
 		return withSkips, skipReason(r.items.skips.New, r.items.skips.Items)
 	}
 	return r.State, r.Reason + "; " + skipReason(r.items.skips.New, r.items.skips.Items)
 }
 
-// skipReason summarizes n skipped items, of which the newest are listed.
+// skipReason summarizes n skipped items, as in "3 items were skipped in tick T". The listed items are
+// the newest of them. It says "up to tick T" unless all n are known to belong to one tick.
 func skipReason(n int, listed []events.SkippedItem) string {
 	text := fmt.Sprintf("%d items were skipped", n)
 	if n == 1 {
@@ -161,7 +170,9 @@ func ticksOf(items []events.SkippedItem) (ticks []time.Time) {
 	return ticks
 }
 
-// describeItems returns the paragraphs that list a record's skipped items and name a failed item.
+// describeItems returns up to two paragraphs: the skipped items with the steps that retry them, and the
+// first failed item with the command that skips it. Skipped items that repeat a line or do not fit are
+// only counted.
 func (t Topic) describeItems(r Record, escape func(string) string) string {
 	if r.items == nil {
 		return ""

@@ -6,11 +6,12 @@ import (
 	"github.com/solotick/solotick/internal/deployed/catalog"
 )
 
-// WithJob stores the job's current settings and trigger. Call it before [Record.Next]. All jobs of a
-// check must have the same time.
+// WithJob stores the job's current settings and trigger, and clears LostAt because the job was found.
+// Call it before [Record.Next]. Pass the same time for all jobs of a check.
 func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
 	known := r.Job.Name != ""
-	if j.HasTrigger() && j.Label != "" && !r.HadTrigger() {
+	gainedTrigger := j.HasTrigger() && j.Label != "" && !r.HadTrigger()
+	if gainedTrigger {
 		r.Seen = checked.UnixMilli()
 	}
 	mayHideTrigger := j.Problem != "" && !j.HasTrigger() // a check after the correction decides whether it is lost
@@ -20,9 +21,10 @@ func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
 	}
 	wasNotRunning := !known || r.Job.Disabled
 	if j.OutsideDates && wasNotRunning && r.OutsideSince == 0 {
-		r.OutsideSince = notRunning
+		r.OutsideSince = notRunning // the dates did not stop a running job, so no notice is due
 	}
-	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 { // the record is from an earlier release
+	// Earlier releases did not set Blocked for a job that could not run.
+	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 {
 		r.Blocked = max(r.Cause, 1)
 	}
 	r.LostAt = 0
@@ -40,15 +42,15 @@ const notRunning = -1
 // is not enough, because each update of a schedule with a start date must move that date ahead.
 func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 	switch {
-	case !o.Full || o.Incomplete: // the dates are unknown
+	case !o.Full || o.readFailed(): // the dates are unknown
 	case !o.OutsideDates:
 		r.OutsideSince = 0
-	case r.OutsideSince == 0:
+	case r.OutsideSince == 0: // the first check outside the dates
 		r.OutsideSince = now.UnixMilli()
 	case r.OutsideSince == notRunning: // no notice is due
 	case o.Paused, r.NeedsAlert(before): // the notice waits for a later check
 	case now.Sub(time.UnixMilli(r.OutsideSince)) >= NextCheck:
-		r.OutsideSince = notRunning
+		r.OutsideSince = notRunning // so that the notice is sent only once
 		r.subject = off
 	}
 	return r

@@ -40,7 +40,8 @@ func rank(subject State) int {
 	return slices.IndexFunc(kinds(), func(k kind) bool { return k.subject == subject })
 }
 
-// kind returns the kind of a record's alert.
+// kind returns the kind of a record's alert. For a state that a later release has stored, it derives the
+// words from the state's name.
 func (r Record) kind() kind {
 	if r.test {
 		return kind{event: "test", topic: "test"}
@@ -53,6 +54,7 @@ func (r Record) kind() kind {
 	return kind{subject: subject, event: strings.ReplaceAll(name, " ", "_"), topic: name, headline: "is " + name}
 }
 
+// headline returns the title of a record's alert, such as "billing is overdue".
 func (r Record) headline() string {
 	if r.test {
 		return "test alert for " + r.Name()

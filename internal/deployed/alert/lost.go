@@ -25,26 +25,28 @@ type Loss struct {
 	Closure *health.Closure // see [Observation.Closure]
 }
 
-// Lose is like [Record.Next], for a lost job. The record keeps the job's last settings.
-func (r Record) Lose(l Loss) Record {
-	r.LostAt = l.Since.UnixMilli()
-	state := Disabled
-	if l.Bypassed {
-		state = Bypassed
+// Lose is like [Record.Next], for a job that has lost its trigger or its lock. A confirmed loss makes
+// the job Disabled or Bypassed, unless an operator has closed the incident. The record keeps the job's
+// last settings.
+func (r Record) Lose(loss Loss) Record {
+	r.LostAt = loss.Since.UnixMilli()
+	lostState := Disabled
+	if loss.Bypassed {
+		lostState = Bypassed
 	}
 	switch {
-	case !l.Confirmed: // the state stays until a later check confirms the loss
-	case l.Closure != nil:
-		r = r.closeTrigger(*l.Closure)
+	case !loss.Confirmed: // the state stays until a later check confirms the loss
+	case loss.Closure != nil:
+		r = r.closeTrigger(*loss.Closure)
 		// The next check must not find the loss again.
 		r.Trigger = ""
 		r.Job.Schedule = ""
-		if !l.Remains {
-			r.State = Disappeared
+		if !loss.Remains {
+			r.State = Disappeared // so that Store.Save deletes the record
 		}
-	case r.State != state:
-		r = r.withEvidence(Observation{Report: health.Report{Lock: l.Lock}}, state)
-		r = r.enter(state, l.Reason)
+	case r.State != lostState:
+		r = r.withEvidence(Observation{Report: health.Report{Lock: loss.Lock}}, lostState)
+		r = r.enter(lostState, loss.Reason)
 	}
 	return r
 }
@@ -53,7 +55,7 @@ func (r Record) Lose(l Loss) Record {
 // so that the lock's last failure does not alert again.
 func (r Record) Retire(now time.Time) Record {
 	r.Closed = now.UnixMilli()
-	r.subject = Disappeared // unless the job has an incident to close
+	r.subject = Disappeared // dismiss changes this to closed if the job has an incident
 	return r.dismiss("its trigger was removed, replaced or cannot be read, so its ticks are no longer monitored")
 }
 
@@ -64,7 +66,8 @@ func (in Incident) Reopen() Record {
 	return r
 }
 
-// describeClosing returns a paragraph with the command that closes the incident of a trigger.
+// describeClosing returns a paragraph with the command that closes the incident of a disabled or
+// bypassed job. It returns "" for other alerts.
 func (t Topic) describeClosing(r Record, escape func(string) string) string {
 	if subject, _ := r.Change(); subject != Disabled && subject != Bypassed {
 		return ""

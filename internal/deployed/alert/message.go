@@ -37,7 +37,8 @@ type Topic struct {
 	account string // a paragraph that names the account and Region; set by Publish
 }
 
-// Batches groups the changes of one poll into messages.
+// Batches groups the changes of one poll into messages: one for each change, or a single summary if
+// there are more than maxSeparate.
 func Batches(changes []Record) (batches [][]Record) {
 	if len(changes) > maxSeparate {
 		return [][]Record{changes}
@@ -56,8 +57,8 @@ func (t Topic) Publish(ctx context.Context, batch []Record) error {
 		t.account = fmt.Sprintf("Account: %s (%s)\n\n", home.AccountID, home.Region)
 	}
 	title, body := t.Describe(batch, shell.Printable)
-	_, description := t.Describe(batch, chatText)
-	content := map[string]string{"title": chatTitle(title), "description": description}
+	_, chatBody := t.Describe(batch, chatText)
+	content := map[string]string{"title": chatTitle(title), "description": chatBody}
 	chat, err := json.Marshal(map[string]any{"version": "1.0", "source": "custom", "content": content})
 	if err != nil {
 		return err
@@ -66,7 +67,12 @@ func (t Topic) Publish(ctx context.Context, batch []Record) error {
 	if err != nil {
 		return err
 	}
-	in := &sns.PublishInput{TopicArn: &t.ARN, Subject: aws.String(subject(title)), Message: aws.String(string(message)), MessageStructure: aws.String("json")}
+	in := &sns.PublishInput{
+		TopicArn:         &t.ARN,
+		Subject:          aws.String(subject(title)),
+		Message:          aws.String(string(message)),
+		MessageStructure: aws.String("json"),
+	}
 	if _, err := t.Client.Publish(ctx, in); err != nil {
 		return fmt.Errorf("publish alert to %s: %w", t.ARN, err)
 	}
@@ -92,7 +98,8 @@ func (t Topic) Describe(batch []Record, escape func(string) string) (title, body
 	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), command, details)
 }
 
-// command returns the command that explains a record's alert.
+// command returns the command that explains a record's alert, which is usually "why JOB". It falls back
+// to "status" if the command is too long, or if escape would alter it. The result is not escaped.
 func (t Topic) command(r Record, escape func(string) string) string {
 	args := []string{"why", r.Name()}
 	switch {
@@ -128,21 +135,23 @@ func runbooks(batch []Record) string {
 	return strings.Join(lines, "") + "\n"
 }
 
-// line returns the headline and the reason of a record's alert, on one line of limited length.
+// line returns the headline and the reason of a record's alert, on one line of about maxLine bytes at
+// most.
 func (r Record) line() string {
 	_, reason := r.Change()
 	return cut.Middle(shell.Printable(r.headline()), maxLine/4) + ": " + cut.Middle(shell.Printable(reason), maxLine*3/4)
 }
 
-// summarize builds one message for several jobs. It lists unhealthy jobs before recovered
-// jobs, so that truncating a long list drops the recovered jobs first.
+// summarize builds one message for several jobs, with a count for each subject in the title and a line
+// for each job in the body. It lists unhealthy jobs before recovered jobs, so that truncating a long
+// list drops the recovered jobs first.
 func (t Topic) summarize(batch []Record, escape func(string) string) (title, body string) {
 	var counts []string
 	var list strings.Builder
 	omitted := 0
 	command := "status"
 	for _, state := range statesOf(batch) {
-		n := 0
+		jobs := 0
 		for _, r := range batch {
 			if change, _ := r.Change(); change != state {
 				continue
@@ -151,14 +160,14 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 				command = "scan"
 			}
 			line := escape(r.line())
-			n++
+			jobs++
 			if list.Len()+len(line) > maxListed {
 				omitted++
 			} else {
 				fmt.Fprintln(&list, line)
 			}
 		}
-		counts = append(counts, fmt.Sprint(n, " ", state))
+		counts = append(counts, fmt.Sprint(jobs, " ", state))
 	}
 	if omitted > 0 {
 		fmt.Fprintf(&list, "and %d more\n", omitted)

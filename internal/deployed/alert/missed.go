@@ -16,9 +16,9 @@ const (
 	eventLag = 30 * time.Second
 )
 
-// passed returns the missed ticks before the last completed tick, oldest first. A later one is still
-// part of the job's current problem or pause.
-func (o Observation) passed() (ranges []health.MissedTicks) {
+// missedRanges returns the missed ticks before the last completed tick, oldest first. A later missed
+// tick is still part of the job's current problem or pause.
+func (o Observation) missedRanges() (ranges []health.MissedTicks) {
 	for _, e := range o.entries(health.KindMissed) {
 		ranges = append(ranges, e.Missed)
 	}
@@ -26,13 +26,18 @@ func (o Observation) passed() (ranges []health.MissedTicks) {
 	return ranges
 }
 
-// awaitsMissed reports whether a recovery would fail to name ticks that are about to be missed.
-// It waits one check for the event of a completion, and longer only if that event has shown such ticks.
+// awaitsMissed reports whether to delay a recovery, so that its alert can name ticks that are about to
+// count as missed.
+//
+// The first check without a problem waits if such ticks are pending, or if the event of a tick that has
+// just completed may reveal them. Later checks wait only for pending ticks, and for at most missedWait.
 func (r Record) awaitsMissed(o Observation, now time.Time) bool {
-	if r.QuietSince != 0 {
+	alreadyWaiting := r.QuietSince != 0
+	if alreadyWaiting {
 		return o.MissedPending && now.Sub(time.UnixMilli(r.QuietSince)) < missedWait
 	}
-	recorded := slices.ContainsFunc(o.passed(), func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick })
+	duringProblem := func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick }
+	recorded := slices.ContainsFunc(o.missedRanges(), duringProblem)
 	// A later tick has completed, so the reported tick may never run.
 	overtaken := r.CauseTick > r.LastTick && o.Done.UnixMilli() > r.CauseTick
 	justCompleted := o.Lock.Prev != nil && now.Sub(o.Lock.Prev.Ended) < eventLag
@@ -40,10 +45,11 @@ func (r Record) awaitsMissed(o Observation, now time.Time) bool {
 	return o.MissedPending || (o.TracksMissed() && awaitsEvent)
 }
 
-// withMissed adds the job's missed ticks to its recovery. If the job had no open alert, it reports
-// new ones that are not expected. The before argument is the job's last reported state.
+// withMissed sets the notices about a healthy job's missed ticks. A recovery always names them. Without
+// a recovery, they get a separate alert if [Record.missedIsDue] and the job has no other notice. The
+// before argument is the job's last reported state.
 func (r Record) withMissed(o Observation, before State, now time.Time) Record {
-	ranges := o.passed()
+	ranges := o.missedRanges()
 	if len(ranges) == 0 || r.State != Healthy || o.Paused {
 		return r
 	}
@@ -65,7 +71,8 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	return r
 }
 
-// missedIsDue reports whether an alert may report only missed ticks now.
+// missedIsDue reports whether missed ticks justify a separate alert now: some are unexpected and not yet
+// reported, the last report is at least missedEvery old, and the job's skip policy is known.
 func (r Record) missedIsDue(o Observation, ranges []health.MissedTicks, now time.Time) bool {
 	isNew := func(m health.MissedTicks) bool { return !m.Expected && m.Last.UnixMilli() > r.Missed }
 	sinceReport := now.Sub(time.UnixMilli(r.MissedReported))

@@ -24,8 +24,8 @@ const (
 // ignoredEvery limits the alerts about ignored errors, because some handlers end every loop with one.
 const ignoredEvery = 24 * time.Hour
 
-// A notice presents an entry of the job's unfinished work. The list decides what is unfinished and how
-// to do it, and this package decides only when to say so.
+// A notice presents an entry of the job's unfinished work. Package health decides what is unfinished
+// and how to repair it, and this package decides only when to report it.
 type notice struct {
 	subject State
 	text    string
@@ -39,7 +39,7 @@ func (r Record) noticeOf(subject State, e health.Entry) notice {
 // noticeNews is what one alert says about a job's completed ticks.
 type noticeNews struct {
 	list []notice // most serious first
-	only bool     // the job's state has not changed
+	only bool     // the notices are the alert's only subject, because the job's state has not changed
 }
 
 // entries returns the job's unfinished work of one kind, except for its current problem.
@@ -47,8 +47,9 @@ func (o Observation) entries(kind health.Kind) []health.Entry {
 	return slices.DeleteFunc(o.Unfinished().Passed().All(), func(e health.Entry) bool { return e.Kind != kind })
 }
 
-// withNotices adds the notices that are not yet reported. The before argument is the job's last
-// reported record. A job with a new notice has not recovered.
+// withNotices adds the notices about work left, gaps and ignored errors that are not yet reported. A new
+// notice cancels a recovery in the same check, so the job keeps its last reported state. The before
+// argument is the job's last reported record.
 func (r Record) withNotices(o Observation, before Record, now time.Time) Record {
 	r.notices = nil
 	if o.Paused {
@@ -67,15 +68,17 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 		r.Recovered = before.Recovered
 		r.Blocked = before.Blocked
 	}
-	r.notices = &noticeNews{list: list, only: r.State == before.State && !r.again}
+	sameState := r.State == before.State && !r.again
+	r.notices = &noticeNews{list: list, only: sameState}
 	return r
 }
 
-// newWorkLeft returns the work left that no alert has named, and a record that remembers it.
+// newWorkLeft returns a notice for each tick with work left that no alert has named, and a record that
+// marks those ticks as reported.
 func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
-	reported := r.Undone
+	reportedThrough := r.Undone
 	for _, e := range o.entries(health.KindWorkLeft) {
-		if at := e.At.UnixMilli(); at > reported && e.Level.Unhealthy() {
+		if at := e.At.UnixMilli(); at > reportedThrough && e.Level.Unhealthy() {
 			list = append(list, r.noticeOf(withWorkLeft, e))
 			r.Undone = max(r.Undone, at)
 		}
@@ -83,30 +86,33 @@ func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
 	return r, list
 }
 
-// newIgnoredError is like newWorkLeft, but reports at most one error in ignoredEvery.
+// newIgnoredError returns a notice for one error that was ignored since the last such alert, and a
+// record that marks it as reported. It returns no notice within ignoredEvery of that alert.
 func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice) {
 	for _, e := range o.entries(health.KindIgnoredError) {
 		at := e.At.UnixMilli()
 		sinceReport := now.Sub(time.UnixMilli(r.Ignored))
 		if at > r.Ignored && sinceReport >= ignoredEvery {
 			r.Ignored = max(at, now.UnixMilli())
-			n := r.noticeOf(withIgnoredError, e)
-			n.steps = append(n.steps, health.Step{
+			found := r.noticeOf(withIgnoredError, e)
+			found.steps = append(found.steps, health.Step{
 				Text: "This alert is sent at most daily, and other ticks may have lost work too. The history shows their warnings:",
 				Args: []string{"history", r.Name()},
 			})
-			return r, []notice{n}
+			return r, []notice{found}
 		}
 	}
 	return r, nil
 }
 
-// newGap is like newWorkLeft, for the lock item's gap. It omits a gap that an operator caused.
+// newGap returns a notice for the lock item's gap if that gap is new, and a record that marks the gap as
+// examined. A gap that an operator caused gets no notice.
 func (r Record) newGap(o Observation, now time.Time) (Record, []notice) {
 	if r.Job.After != "" {
 		return r.newUpstreamGap(o)
 	}
-	if !o.Full || o.Incomplete || !r.AwaitsGap(o, now) {
+	// Only a full check whose reads succeeded knows the gap's cause.
+	if !o.Full || o.readFailed() || !r.AwaitsGap(o, now) {
 		return r, nil
 	}
 	r.Gap = o.Lock.Gap.To.UnixMilli()
@@ -117,20 +123,23 @@ func (r Record) newGap(o Observation, now time.Time) (Record, []notice) {
 	return r, r.gapNotice(o, *o.Gap)
 }
 
-// newUpstreamGap is newGap for a job with After.
+// newUpstreamGap is [Record.newGap] for a job with After. It returns a notice only if the job's CatchUp
+// limit may have caused the new gap.
 func (r Record) newUpstreamGap(o Observation) (Record, []notice) {
 	gap := o.Lock.Gap
-	if gap == nil || gap.To.UnixMilli() <= r.Gap {
+	if gap == nil || gap.To.UnixMilli() <= r.Gap { // no gap, or one that was already examined
 		return r, nil
 	}
-	r.Gap = gap.To.UnixMilli() // even for an operator's gap, whose cause a later tick obscures
+	// Mark an operator's gap too. After a later tick, it would look like dropped data.
+	r.Gap = gap.To.UnixMilli()
 	if cause, found := o.Dropped(); found {
 		return r, r.gapNotice(o, cause)
 	}
 	return r, nil
 }
 
-// gapNotice presents the entry of a gap together with its cause. It returns nil if the gap is closed.
+// gapNotice returns one notice for the gap that ends at cause.Tick, with the cause's text and advice. It
+// returns nil if the unfinished work no longer lists that gap, because it is closed.
 func (r Record) gapNotice(o Observation, cause health.Notice) []notice {
 	for _, e := range o.entries(health.KindGap) {
 		if !e.Last.Equal(cause.Tick) {
@@ -146,18 +155,21 @@ func (r Record) gapNotice(o Observation, cause health.Notice) []notice {
 	return nil
 }
 
-// AwaitsGap reports whether the job has a gap that the next alert may report. A gap without a due
-// time waits for a day after the last one, because a short CatchUp causes such a gap at every tick.
+// AwaitsGap reports whether the job has a gap that no check has examined and that the next alert may
+// report. A gap without a due time waits until a day after the last gap alert, because a short CatchUp
+// causes such a gap at every tick.
 func (r Record) AwaitsGap(o Observation, now time.Time) bool {
-	g := o.Lock.Gap
-	if g == nil || g.From.IsZero() || g.To.UnixMilli() <= r.Gap {
+	gap := o.Lock.Gap
+	if gap == nil || gap.From.IsZero() || gap.To.UnixMilli() <= r.Gap {
 		return false
 	}
 	return o.GapHasDueTime() || now.Sub(time.UnixMilli(r.GapReported)) >= missedEvery
 }
 
-// RecentNotices describes the unfinished work that raises a job's own alarm, which keeps no record of
-// earlier alerts. A full check returns each entry about twice, and an ignored error only at midnight UTC.
+// RecentNotices returns the texts of the recent unfinished work, for a job with per-job alarms. No
+// record of earlier alerts exists for such a job, so an entry counts as recent for two full checks.
+// Ignored errors are returned only in the two checks after midnight UTC, which limits their alarm to one
+// a day.
 func (o Observation) RecentNotices(now time.Time) (texts []string) {
 	const twoChecks = 2 * overdue.Every
 	midnight := now.Truncate(ignoredEvery)
@@ -169,10 +181,13 @@ func (o Observation) RecentNotices(now time.Time) (texts []string) {
 		case health.KindSkippedItems: // the event of the run raises the alarm
 			continue
 		case health.KindIgnoredError:
-			recent = now.Sub(midnight) < twoChecks && midnight.Sub(e.At) < ignoredEvery
+			justAfterMidnight := now.Sub(midnight) < twoChecks
+			sinceYesterday := midnight.Sub(e.At) < ignoredEvery
+			recent = justAfterMidnight && sinceYesterday
 		case health.KindGap:
 			text = dropped.Text
-			recent = isDropped && dropped.Tick.Equal(e.Last) && now.Sub(dropped.At) < twoChecks
+			causedByCatchUp := isDropped && dropped.Tick.Equal(e.Last)
+			recent = causedByCatchUp && now.Sub(dropped.At) < twoChecks
 		default:
 			recent = e.Level.Unhealthy() && now.Sub(e.At) < twoChecks
 		}
@@ -183,14 +198,16 @@ func (o Observation) RecentNotices(now time.Time) (texts []string) {
 	return texts
 }
 
-// Change returns the subject of the record's alert, and the reason.
+// Change returns the subject of the record's alert, and the reason. The subject is the first of these
+// that applies: an explicit subject such as closed, a new State, the first notice, or skipped items.
+// After a new State, skipped items and the first notice extend the reason.
 func (r Record) Change() (_ State, reason string) {
 	switch r.subject {
 	case closed, Disappeared:
 		return r.subject, r.Reason
 	case off:
 		return off, outsideDates
-	default:
+	default: // no explicit subject
 	}
 	state, reason := r.itemChange()
 	if r.notices == nil {
@@ -203,7 +220,8 @@ func (r Record) Change() (_ State, reason string) {
 	return first.subject, first.text
 }
 
-// describeNotices returns a paragraph with the advice and the commands for each notice.
+// describeNotices returns a paragraph with the advice and the commands for each of the first maxNotices
+// notices, and counts the others. It omits the text of a notice that the alert's first line presents.
 func (t Topic) describeNotices(r Record, escape func(string) string) string {
 	if r.notices == nil {
 		return ""
@@ -226,7 +244,8 @@ func (t Topic) describeNotices(r Record, escape func(string) string) string {
 	return b.String()
 }
 
-// describeStep returns the lines of a step. It omits a command that escape would alter.
+// describeStep returns two lines: a step's text and its command. If the command is too long or escape
+// would alter it, the second line refers to the why command instead.
 func (t Topic) describeStep(s health.Step, escape func(string) string) string {
 	command := t.commandLine(s.Args...)
 	altered := !strings.Contains(escape(command), command)
@@ -250,6 +269,7 @@ func (r Record) WithMove(text string, steps []health.Step) Record {
 	return r
 }
 
+// describeMove returns a paragraph with the advice from [Record.WithMove], or "" if there is none.
 func (t Topic) describeMove(r Record, escape func(string) string) string {
 	if r.move == nil {
 		return ""

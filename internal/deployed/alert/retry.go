@@ -8,7 +8,9 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// problem is like [Observation.Problem], but also uses what earlier checks have stored.
+// problem returns [Observation.Problem], with two corrections for a job that was last reported as
+// healthy. The job is Failing if a tick that waited for a retry is now missed. It stays Healthy if its
+// failure is older than the closure of its incident.
 func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
 	found, reason := o.Problem(r.Off)
 	outranksFailure := found != Healthy && found != Failing
@@ -16,7 +18,7 @@ func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
 		return found, reason
 	}
 	// A later tick has replaced the failure on the lock item, so no check would find it again.
-	if r.lostSpared(o) {
+	if r.awaitedTickMissed(o) {
 		return Failing, "tick " + formatTime(time.UnixMilli(r.Spared)) + " failed, and no retry completed it"
 	}
 	if found == Failing && r.failedBeforeClosure(o, now) {
@@ -25,41 +27,47 @@ func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
 	return found, reason
 }
 
-// lostSpared reports whether the tick whose alert waited for a retry is now missed.
-func (r Record) lostSpared(o Observation) bool {
+// awaitedTickMissed reports whether the failed tick whose alert waited for a retry, r.Spared, is now
+// missed.
+func (r Record) awaitedTickMissed(o Observation) bool {
 	return r.Spared != 0 && o.misses(time.UnixMilli(r.Spared))
 }
 
-// withSparedCause stores a lost tick that the lock item no longer shows, so that closing the tick ends
-// the incident.
-func (r Record) withSparedCause(o Observation) Record {
-	if r.CauseTick == 0 && r.lostSpared(o) {
+// withAwaitedTickAsCause makes r.Spared the problem's tick, if that tick is missed and the lock item
+// shows no other. An operator can then end the incident by closing the tick.
+func (r Record) withAwaitedTickAsCause(o Observation) Record {
+	if r.CauseTick == 0 && r.awaitedTickMissed(o) {
 		r.CauseTick = r.Spared
 	}
 	return r
 }
 
-// failedBeforeClosure reports whether the job's failure is a run that preceded the closure of its incident.
+// failedBeforeClosure reports whether the job's failure is a run that preceded the closure of its
+// incident. It is false for an unfinished tick and for a job that cannot run, because those problems are
+// current.
 func (r Record) failedBeforeClosure(o Observation, now time.Time) bool {
 	if o.Lock.Chain != nil || o.Report.Problem() != "" {
 		return false
 	}
-	at, _ := o.Onset(now)
-	return !at.IsZero() && at.UnixMilli() < r.Closed
+	failedAt, _ := o.Onset(now)
+	return !failedAt.IsZero() && failedAt.UnixMilli() < r.Closed
 }
 
-// awaitsRetry reports whether a healthy job's failure is left to Lambda's retries. A run without a
-// tick waits for only one check.
+// awaitsRetry reports whether to delay the alert about a healthy job's failure, because Lambda may still
+// retry the run. A run without a tick waits for only one check, because its retry looks like the next
+// delivery.
 func (r Record) awaitsRetry(o Observation, now time.Time) bool {
-	if r.State != Healthy || r.lostSpared(o) {
+	if r.State != Healthy || r.awaitedTickMissed(o) {
 		return false
 	}
 	tick, pending := o.PendingRetry(now)
-	waited := r.Waiting != 0 && now.Sub(time.UnixMilli(r.Waiting)) >= NextCheck
-	return pending && (!tick.IsZero() || !waited)
+	waitedOneCheck := r.Waiting != 0 && now.Sub(time.UnixMilli(r.Waiting)) >= NextCheck
+	hasTick := !tick.IsZero()
+	return pending && (hasTick || !waitedOneCheck)
 }
 
-// withWait stores what a later check needs to end the wait for a retry.
+// withWait stores what a later check needs to end the wait for a retry: the failed tick, or the start of
+// the wait if the run has no tick.
 func (r Record) withWait(o Observation, now time.Time) Record {
 	if tick, _ := o.PendingRetry(now); tick.IsZero() {
 		r.Waiting = cmp.Or(r.Waiting, now.UnixMilli())
@@ -69,14 +77,16 @@ func (r Record) withWait(o Observation, now time.Time) Record {
 	return r
 }
 
-// misses reports whether a later tick has passed a tick that no run completed, and nothing explains that.
+// misses reports whether a tick is missed unexpectedly: no run completed it, a later tick has completed,
+// and no pause or skip policy explains that.
 func (o Observation) misses(tick time.Time) bool {
-	return slices.ContainsFunc(o.passed(), func(m health.MissedTicks) bool { return !m.Expected && m.Includes(tick) })
+	return slices.ContainsFunc(o.missedRanges(), func(m health.MissedTicks) bool { return !m.Expected && m.Includes(tick) })
 }
 
-// missedNotice returns the notice for a recovery that leaves unexpected missed ticks.
+// missedNotice returns a copy of a recovered record whose alert has only its notices as the subject. It
+// reports false unless the recovery has notices and leaves unexpected missed ticks.
 func (r Record) missedNotice(o Observation) (_ Record, found bool) {
-	_, unexpected := health.CountMissed(o.passed())
+	_, unexpected := health.CountMissed(o.missedRanges())
 	if r.State != Healthy || r.notices == nil || unexpected == 0 {
 		return Record{}, false
 	}

@@ -53,15 +53,16 @@ func (s Store) Keys() []string { return []string{keyPrefix + s.Scope, s.turnKey(
 
 func (s Store) turnKey() string { return keyPrefix + s.Scope + "#writer" }
 
-// inTurn calls write, unless another writer has the turn. In that case, it returns nil.
+// inTurn calls write while it holds the store's turn, a lock that expires after maxTurn. If another
+// writer has the turn, inTurn returns nil without calling write.
 func (s Store) inTurn(ctx context.Context, write func(context.Context) error) error {
 	now := time.Now()
 	end := now.Add(maxTurn)
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	taken, err := s.Table.TakeTurn(ctx, s.turnKey(), "writer", now, end)
-	if !taken {
-		return err
+	acquired, err := s.Table.TakeTurn(ctx, s.turnKey(), "writer", now, end)
+	if !acquired {
+		return err // nil if another writer has the turn
 	}
 	defer s.Table.EndTurn(ctx, s.turnKey(), "writer", end)
 	return write(ctx)

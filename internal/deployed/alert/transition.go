@@ -42,31 +42,34 @@ const (
 	dismissed
 )
 
-// transition chooses the transition for a job whose most serious problem is now found.
+// transition chooses the effect of a check on the job's State. The found argument is the job's most
+// serious problem now, or Healthy.
 func (r Record) transition(o Observation, found State, now time.Time) transition {
 	switch {
 	case found == Healthy:
-		return r.ending(o, now)
+		return r.transitionWithoutProblem(o, now)
 	case found == Failing && r.awaitsRetry(o, now):
 		return waiting
 	case found != Disabled && (r.failsAgain(o, now) || r.failsAfterCorrection(o)):
 		return reopened
-	case r.covers(found):
+	case r.alreadyReported(found):
 		return persisted
 	}
 	return opened
 }
 
-// ending chooses the transition for a job that has no problem now.
-func (r Record) ending(o Observation, now time.Time) transition {
+// transitionWithoutProblem chooses the transition for a job that has no problem now. A reported problem
+// stays open, as settling, until the job completes work, its settings are corrected or the problem is
+// dismissed.
+func (r Record) transitionWithoutProblem(o Observation, now time.Time) transition {
 	switch {
-	case r.State == Healthy, o.Incomplete:
+	case r.State == Healthy, o.readFailed():
 		return unchanged
 	case r.awaitsMissed(o, now):
 		return settling
 	case r.completion(o.Lock) != "" && !r.flapping(now):
 		return recovered
-	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now):
+	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now): // a due tick must complete first
 		return corrected
 	case r.dismissal(o) != "":
 		return dismissed
@@ -74,19 +77,21 @@ func (r Record) ending(o Observation, now time.Time) transition {
 	return settling
 }
 
-// nextState returns the record after a check's transition. A pause keeps the State.
+// nextState returns the record after one check. An operator's closure ends the incident, and a pause
+// keeps the State. Otherwise nextState applies the result of [Record.transition].
 func (r Record) nextState(o Observation, now time.Time) Record {
 	r.again = false
 	r.subject = ""
 	switch {
-	case o.Closure != nil && !o.Incomplete:
+	case o.Closure != nil && !o.readFailed():
 		return r.closeTrigger(*o.Closure)
 	case o.Paused:
 		return r.withPause(o.Lock.Paused)
-	case o.Incomplete && r.State == Disabled: // the trigger's state may be what could not be read
+	case o.readFailed() && r.State == Disabled: // the trigger's state may be what could not be read
 		return r
 	}
-	mayBeOff := o.Trigger != "" || o.Incomplete
+	// Off remembers a reported disabled trigger until a check finds the trigger enabled.
+	mayBeOff := o.Trigger != "" || o.readFailed()
 	r.Off = mayBeOff && (r.Off || r.State == Disabled)
 
 	found, reason := r.problem(o, now)
@@ -97,15 +102,15 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 		r = r.withWait(o, now)
 	case opened:
 		r = r.withEvidence(o, found)
-		r = r.withCause(o, now).withSparedCause(o)
+		r = r.withCause(o, now).withAwaitedTickAsCause(o)
 		r = r.enter(found, reason)
-		r = r.withBlock(o)
+		r = r.withBlocked(o)
 	case reopened:
 		r.Blocked = 0
 		r = r.withEvidence(o, found)
 		r = r.enter(found, reason)
 		r = r.withCause(o, now)
-		r = r.withBlock(o)
+		r = r.withBlocked(o)
 		r.again = true
 	case persisted:
 		r = r.persist(o, found, now)
@@ -140,11 +145,12 @@ func (r Record) persist(o Observation, found State, now time.Time) Record {
 	if r.Cause == 0 { // the record is from an earlier release
 		r = r.withCause(o, now)
 	}
-	return r.withEvidence(o, found).withBlock(o)
+	return r.withEvidence(o, found).withBlocked(o)
 }
 
-// withBlock stores that the job cannot run.
-func (r Record) withBlock(o Observation) Record {
+// withBlocked sets Blocked if the job cannot run. The value is the start of the last run, so that a
+// later run is recognizable, or 1 if that start is unknown.
+func (r Record) withBlocked(o Observation) Record {
 	if o.Report.Problem() != "" {
 		r.Blocked = max(health.LastStart(o.Lock).UnixMilli(), 1)
 	}
@@ -153,10 +159,12 @@ func (r Record) withBlock(o Observation) Record {
 
 // failsAfterCorrection reports whether a job that could not run has since started a run that failed.
 func (r Record) failsAfterCorrection(o Observation) bool {
-	if r.Blocked == 0 || o.Report.Problem() != "" || o.Failure == "" {
+	neverBlocked := r.Blocked == 0
+	stillBlocked := o.Report.Problem() != ""
+	if neverBlocked || stillBlocked || o.Failure == "" {
 		return false
 	}
-	return health.LastStart(o.Lock).UnixMilli() > r.Blocked
+	return health.LastStart(o.Lock).UnixMilli() > r.Blocked // Blocked holds the start of the previous run
 }
 
 // dismissal says why the reported problem no longer needs an incident, or returns "".
@@ -170,17 +178,18 @@ func (r Record) dismissal(o Observation) string {
 		return closedBy(*o.Closed)
 	}
 	// A pause or a new schedule can end the problem, and leave only its tick to be closed.
-	c, found := o.Closures.Of(time.UnixMilli(r.CauseTick))
-	tickClosed := found && c.At.UnixMilli() > r.Cause
-	if tickClosed && (r.State == Failing || r.State == Overdue) {
-		return closedBy(c)
+	closure, found := o.Closures.Of(time.UnixMilli(r.CauseTick))
+	closedSinceProblem := found && closure.At.UnixMilli() > r.Cause
+	if closedSinceProblem && (r.State == Failing || r.State == Overdue) {
+		return closedBy(closure)
 	}
 	return ""
 }
 
 func closedBy(c health.Closure) string { return c.By + " gave the reason: " + c.Reason }
 
-// dismiss ends the job's incident, if it has one. The alert does not claim a recovery.
+// dismiss makes the job Healthy without claiming a recovery. If the job had a problem, the alert's
+// subject is closed.
 func (r Record) dismiss(reason string) Record {
 	if r.State != Healthy {
 		r.subject = closed
@@ -195,8 +204,9 @@ func (r Record) closeTrigger(c health.Closure) Record {
 	return r.dismiss(closedBy(c))
 }
 
-// covers reports whether an earlier alert makes an alert about the found problem unnecessary.
-func (r Record) covers(found State) bool {
+// alreadyReported reports whether an earlier alert makes an alert about the found problem unnecessary.
+// An overdue alert also covers a failure.
+func (r Record) alreadyReported(found State) bool {
 	switch found {
 	case Failing:
 		return r.State == Failing || r.State == Overdue
@@ -222,12 +232,14 @@ func (r Record) withPause(p *control.Pause) Record {
 	return r
 }
 
-// withEvidence stores the progress of a job that has a problem. Only later work is a recovery.
+// withEvidence stores the last completed run and tick of a job that has a problem, because
+// [Record.completion] counts only later work as a recovery. It also restarts the job's quiet period.
 func (r Record) withEvidence(o Observation, found State) Record {
 	tick := health.LastRun(o.Lock).Tick
 	alreadyCompleted := !tick.IsZero() && !tick.After(o.Lock.Tick)
 	rerunFailed := found == Failing && alreadyCompleted
-	r.Rerun = rerunFailed && (r.Rerun || r.State == Healthy)
+	noOtherProblem := r.Rerun || r.State == Healthy
+	r.Rerun = rerunFailed && noOtherProblem
 	if last := o.Lock.Prev; last != nil && last.Outcome == string(singleton.Completed) {
 		r.LastRun = last.Ended.UnixMilli()
 	}
@@ -236,15 +248,17 @@ func (r Record) withEvidence(o Observation, found State) Record {
 	return r
 }
 
-// completion describes the work that the job has completed since its last problem, if any.
-func (r Record) completion(s control.State) string {
-	last := cmp.Or(s.Prev, &control.Record{})
+// completion describes the work that the job has completed since its last problem, or returns "". That
+// work is a newer tick that was neither skipped nor left with work. A new successful run is enough if
+// the job has no ticks, or if only reruns had failed.
+func (r Record) completion(lock control.State) string {
+	last := cmp.Or(lock.Prev, &control.Record{})
 	tickless := r.Job.Tickless || r.Job.Schedule == ""
 	noNewSuccess := last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun
 	rerunSuffices := r.Rerun && !last.Tick.IsZero()
 	switch {
-	case s.Tick.UnixMilli() > r.LastTick && !health.EndsInGap(s):
-		return "tick " + formatTime(s.Tick) + " completed"
+	case lock.Tick.UnixMilli() > r.LastTick && !health.EndsInGap(lock):
+		return "tick " + formatTime(lock.Tick) + " completed"
 	case noNewSuccess:
 		return ""
 	case tickless, rerunSuffices:

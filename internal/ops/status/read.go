@@ -28,18 +28,18 @@ type reading struct {
 func Read(ctx context.Context, c *operator.Client, jobs []health.Job) ([]Status, []string, error) {
 	readings := wait.Each(jobs, operator.ConcurrentReads, func(_ int, j health.Job) reading { return readJob(ctx, c, j) })
 	all := make([]Status, len(jobs))
-	alone := make([]health.Report, len(jobs))
+	withoutUpstream := make([]health.Report, len(jobs))
 	for i, r := range readings {
 		if err := cmp.Or(ctx.Err(), r.lockErr); err != nil {
 			return nil, nil, err
 		}
 		all[i] = r.status
-		alone[i] = r.status.health
+		withoutUpstream[i] = r.status.health
 	}
-	for i, r := range c.WithUpstream(ctx, jobs, alone) {
+	for i, r := range c.WithUpstream(ctx, jobs, withoutUpstream) {
 		all[i] = all[i].withHealth(r)
 	}
-	if c.Stack == "" {
+	if c.Stack == "" { // without a stack, a name may be a typo
 		suggestNames(ctx, c, all)
 	}
 	for i := range all {
@@ -49,22 +49,24 @@ func Read(ctx context.Context, c *operator.Client, jobs []health.Job) ([]Status,
 	return all, warnings, nil
 }
 
-// readJob reads a job's status, but ignores its upstream jobs. An invalid lock item is a state, not an error.
+// readJob reads a job's status, but ignores its upstream jobs. An invalid lock item gives the state
+// "broken", not an error. A holder whose invocation is known to have ended is "dead", even if its lease
+// has not expired.
 func readJob(ctx context.Context, c *operator.Client, j health.Job) reading {
-	state, err := c.Look(ctx, j.Spec.Name)
+	lock, err := c.Look(ctx, j.Spec.Name)
 	broken, isBroken := errors.AsType[*lockkit.NotALockError](err)
 	if err != nil && !isBroken {
 		return reading{lockErr: err}
 	}
 	j = j.WithLockError(err)
-	due, err := c.DueTimes(ctx, j, state)
+	due, dueErr := c.DueTimes(ctx, j, lock)
 	now := c.Now()
-	report, _ := c.AssessAlone(ctx, j, state, &due, now)
-	r := reading{status: statusOf(j, report, due.Next(now), now), dueErr: errors.Join(err, due.Unknown)}
+	report, _ := c.AssessAlone(ctx, j, lock, &due, now)
+	r := reading{status: statusOf(j, report, due.Next(now), now), dueErr: errors.Join(dueErr, due.Unknown)}
 	if isBroken {
 		r.status.State = "broken"
 		r.status.Faults = []string{broken.Error()}
-	} else if r.status.State == "running" && c.HolderResponded(ctx, j, state) {
+	} else if r.status.State == "running" && c.HolderResponded(ctx, j, lock) {
 		r.status.State = "dead"
 	}
 	if j.Failed != "" || j.Undelivered != "" {
@@ -86,12 +88,12 @@ func suggestNames(ctx context.Context, c *operator.Client, all []Status) {
 // jobWarnings names the jobs whose protection or health cannot be verified.
 func jobWarnings(jobs []health.Job, all []Status) (warnings []string) {
 	for i, j := range jobs {
-		r := all[i].health
-		if r.HistoryUnread != nil {
-			warnings = append(warnings, j.Name()+" has no completed tick, so it is overdue unless its lock item was deleted. Only the history can tell: "+r.HistoryUnread.Error())
+		report := all[i].health
+		if report.HistoryUnread != nil {
+			warnings = append(warnings, j.Name()+" has no completed tick, so it is overdue unless its lock item was deleted. Only the history can tell: "+report.HistoryUnread.Error())
 		}
-		if j.Found != nil && j.Found.Unverified(r.Lock) != "" {
-			warnings = append(warnings, j.Found.Unverified(r.Lock))
+		if j.Found != nil && j.Found.Unverified(report.Lock) != "" {
+			warnings = append(warnings, j.Found.Unverified(report.Lock))
 		}
 	}
 	return warnings

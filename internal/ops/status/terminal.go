@@ -37,6 +37,7 @@ func (c column) width(limit int) (widest int) {
 	return widest
 }
 
+// empty reports whether every cell below the heading is blank or "-".
 func (c column) empty() bool {
 	return !slices.ContainsFunc(c[1:], func(cell show.Cell) bool { return cell.Text != "" && cell.Text != "-" })
 }
@@ -49,8 +50,9 @@ type terminalTable struct {
 	room    int // for the details
 }
 
-// layOut omits the optional columns that are empty or do not fit. It never shortens a name, because
-// commands need the whole name.
+// layOut chooses the columns and their widths, and leaves the remaining room for the details. It omits
+// the optional columns that are empty or do not fit. It never shortens a name, because commands need the
+// whole name.
 func layOut(s show.Screen, names, levels column, optional ...column) terminalTable {
 	t := terminalTable{Screen: s, room: s.Width}
 	add := func(c column, width int) {
@@ -58,8 +60,10 @@ func layOut(s show.Screen, names, levels column, optional ...column) terminalTab
 		t.widths = append(t.widths, width)
 		t.room -= width + columnGap
 	}
-	add(names, names.width(s.Width-columnGap-levels.width(s.Width)))
-	add(levels, levels.width(s.Width))
+	levelWidth := levels.width(s.Width)
+	roomForNames := s.Width - columnGap - levelWidth
+	add(names, names.width(roomForNames)) // a longer name does not widen the column
+	add(levels, levelWidth)
 	for _, c := range optional {
 		if width := c.width(s.Width); !c.empty() && width <= t.room {
 			add(c, width)
@@ -68,7 +72,8 @@ func layOut(s show.Screen, names, levels column, optional ...column) terminalTab
 	return t
 }
 
-// printRow prints the row with index i. If its details fit in no column, they follow on separate lines.
+// printRow prints the row with index i, where 0 is the heading. If there is no room for a DETAILS
+// column, the details follow on separate lines.
 func (t terminalTable) printRow(i int, details string) {
 	var row []show.Cell
 	for _, c := range t.columns {
@@ -79,10 +84,11 @@ func (t terminalTable) printRow(i int, details string) {
 		return
 	}
 	t.Row(t.widths, append(row, show.Cell{}))
-	t.Row([]int{0}, []show.Cell{{}, {Text: details}})
+	t.Row([]int{0}, []show.Cell{{}, {Text: details}}) // the empty cell indents the details
 }
 
-// oneLine shortens details so that they add no line to their row.
+// oneLine shortens details so that they add no line to their row. It returns "" if there is no room for
+// a DETAILS column.
 func (t terminalTable) oneLine(details string) string {
 	if t.room < minDetails {
 		return ""
@@ -111,7 +117,7 @@ func printHealth(s show.Screen, all []Status) {
 		}
 	})
 	if details.empty() || t.room < minDetails {
-		details[0].Text = ""
+		details[0].Text = "" // omit the heading
 	}
 	for i, cell := range details {
 		t.printRow(i, cell.Text)

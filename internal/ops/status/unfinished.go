@@ -39,20 +39,24 @@ func (j Status) withUnfinished() Status {
 	j.Notices = list.Notices()
 	j.Unfinished = nil
 	for _, e := range list.Entries {
-		j.Unfinished = append(j.Unfinished, Work{Kind: strings.ReplaceAll(e.Label(), " ", "_"), First: e.First, Last: e.Last, Text: e.Text()})
+		kind := strings.ReplaceAll(e.Label(), " ", "_")
+		j.Unfinished = append(j.Unfinished, Work{Kind: kind, First: e.First, Last: e.Last, Text: e.Text()})
 	}
-	var items []events.SkippedItem
+	// The lock item may still list skipped items that are no longer unfinished work. Omit them.
+	var unfinishedItems []events.SkippedItem
 	for _, e := range list.All() {
-		items = append(items, e.Items...)
+		unfinishedItems = append(unfinishedItems, e.Items...)
 	}
-	j.Skipped = slices.DeleteFunc(health.Skipped(j.health.Lock), func(item events.SkippedItem) bool { return !slices.Contains(items, item) })
+	notListed := func(item events.SkippedItem) bool { return !slices.Contains(unfinishedItems, item) }
+	j.Skipped = slices.DeleteFunc(health.Skipped(j.health.Lock), notListed)
 	return j
 }
 
-// addUnfinished adds a row for each entry to a job's detailed status. It prints each advice once.
+// addUnfinished adds each entry of the unfinished work to a job's detailed status, with the commands
+// that repair or close it. The explanation of a command appears only the first time.
 func (j Status) addUnfinished(add func(name string, c show.Cell)) {
 	list := j.health.Unfinished()
-	advised := map[string]bool{}
+	explained := map[string]bool{}
 	for _, e := range list.Entries {
 		if e.Kind == health.KindUnfinished { // the rows of the job's state describe it
 			continue
@@ -61,13 +65,14 @@ func (j Status) addUnfinished(add func(name string, c show.Cell)) {
 		add(e.Label(), show.Cell{Text: e.Text() + ".", Highlight: highlight})
 		for i, step := range e.Steps(j.Job) {
 			switch {
-			case !advised[step.Text]:
+			case !explained[step.Text]:
 				add("", show.Cell{Text: step.Text})
-			case i > 0: // only the command that closes an entry follows its remedy
+			case i > 0: // a step after the first closes the entry, so it still needs a short introduction
 				add("", show.Cell{Text: "Or close it:"})
+			default: // the command needs no introduction
 			}
 			add("", j.commandCell(step.Args))
-			advised[step.Text] = true
+			explained[step.Text] = true
 		}
 	}
 	if list.Incomplete {
@@ -92,7 +97,8 @@ func inline(c show.Cell) string {
 	return c.Text
 }
 
-// unfinishedSummary returns a label for each kind of unfinished work that the job's state does not show.
+// unfinishedSummary returns a suffix for [Status.summary], such as "; 2 missed ticks; gap". It has one
+// label for each kind of unfinished work that the job's state does not show.
 func (j Status) unfinishedSummary() (c show.Cell) {
 	var seen []health.Kind
 	for _, e := range j.health.Unfinished().Entries {
@@ -105,7 +111,8 @@ func (j Status) unfinishedSummary() (c show.Cell) {
 	return c
 }
 
-// label summarizes the entries of one kind. It returns "" if the job's state already shows them.
+// label summarizes all of the job's entries that have the same kind as e. It returns "" if the job's
+// state already shows them.
 func (j Status) label(e health.Entry) string {
 	missed, _ := health.CountMissed(j.Missed)
 	switch {
