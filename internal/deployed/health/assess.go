@@ -81,10 +81,12 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	lock = Lock(j, lock, now)
 	j.Deployed = Deployed(j, watched)
 	j, off, turnedOff := offState(j, lock, watched, now)
-	if watched.Rhythm != "" {
+	// Advance Since past the latest pause or schedule change, so that earlier ticks are not overdue.
+	monitored := watched.Rhythm != ""
+	if monitored {
 		watched = Watched(j, watched, lock, now) // the observer may not have seen the latest change yet
-	} else if p := lock.Paused; p != nil && p.Until.After(watched.Since) {
-		watched.Since = p.Until
+	} else if pause := lock.Paused; pause != nil && pause.Until.After(watched.Since) {
+		watched.Since = pause.Until
 	}
 	r := Report{
 		Lock:        lock,
@@ -124,10 +126,12 @@ func (r Report) withProblems() Report {
 		r.Overdue, r.Undelivered = missed(j, r.Done, r.watched, r.delivered, r.at)
 	}
 	observerCannotStart := j.Spec.FinishWithin == 0 || lock.Rests || j.Problem != ""
-	if observerCannotStart || !r.Undelivered.After(lock.Pending) {
+	alreadyQueued := !r.Undelivered.After(lock.Pending)
+	if observerCannotStart || alreadyQueued {
 		r.Undelivered = time.Time{}
 	}
-	// A started tick must finish even if the schedule is disabled, and only its own time counts.
+	// A long job's unfinished tick overrides the result from the schedule. It is overdue only after its
+	// FinishWithin period, and even if the schedule is disabled.
 	if lock.Chain != nil {
 		r.Overdue = time.Time{}
 		deadline := lock.OverdueAt()
@@ -145,26 +149,28 @@ func (r Report) withProblems() Report {
 // failureSkipped reports whether an operator has skipped the tick of the job's last run, after that run.
 // A rerun that fails after the skip is a new failure.
 func (r Report) failureSkipped() bool {
-	s := r.Lock
-	g, found := skippedPeriod(s)
-	idle := !s.Held() && !s.Rests && s.Chain == nil && s.Prev != nil
+	lock, lastRun := r.Lock, r.Lock.Prev
+	skipped, found := skippedPeriod(lock)
+	idle := !lock.Held() && !lock.Rests && lock.Chain == nil && lastRun != nil
 	if !found || !idle {
 		return false
 	}
-	skipTimeUnknown := r.watched.Edited.Before(g.To) // the observer has not recorded the skip yet
-	skippedAfterRun := !r.watched.Edited.Before(s.Prev.Started)
-	return inGap(g, s.Prev.Tick) && (skipTimeUnknown || skippedAfterRun)
+	skipTimeUnknown := r.watched.Edited.Before(skipped.To) // the observer has not recorded the skip yet
+	skippedAfterRun := !r.watched.Edited.Before(lastRun.Started)
+	return inGap(skipped, lastRun.Tick) && (skipTimeUnknown || skippedAfterRun)
 }
 
-// firstAttempted returns the tick whose first attempt made the job overdue. Until a run saves a
-// cursor, each newer tick replaces that tick on the lock item.
+// firstAttempted returns the tick to report for an overdue long job, usually its unfinished tick. Until
+// a run saves a cursor, however, each newer tick replaces that tick on the lock item. If the unfinished
+// tick is newer than the first attempt, the result is the uncompleted tick that was due at that attempt.
 func firstAttempted(j Job, s control.State) time.Time {
 	tick := s.Chain.Tick
 	firstAttempt := s.OverdueAt().Add(-j.Spec.FinishWithin)
 	mayBeReplaced := tick.After(firstAttempt) && !s.OverdueAt().IsZero()
-	if w, err := j.Entry().Watch(); err == nil && mayBeReplaced {
-		if first := w.Schedule.From(tick).Last(firstAttempt); first.After(s.Tick) {
-			return first
+	if watch, err := j.Entry().Watch(); err == nil && mayBeReplaced {
+		original := watch.Schedule.From(tick).Last(firstAttempt)
+		if original.After(s.Tick) {
+			return original
 		}
 	}
 	return tick
@@ -172,7 +178,7 @@ func firstAttempted(j Job, s control.State) time.Time {
 
 // missed returns the tick that makes the job overdue according to its schedule, and the newest
 // uncompleted tick that should have arrived. Each is zero if there is none.
-func missed(j Job, done time.Time, watched history.Watched, delivered, now time.Time) (late, newest time.Time) {
+func missed(j Job, done time.Time, watched history.Watched, delivered, now time.Time) (late, undelivered time.Time) {
 	w, err := j.Entry().Watch()
 	if err != nil { // without a schedule, only the expected interval is known
 		every := j.Spec.ExpectedInterval
@@ -184,7 +190,8 @@ func missed(j Job, done time.Time, watched history.Watched, delivered, now time.
 	}
 	w.Since = watched.Since
 	w.Done = done
-	if j.NeedsDelivered() && !delivered.Before(watched.Changed) { // an earlier schedule had another phase
+	ofCurrentSchedule := !delivered.Before(watched.Changed) // an earlier schedule had another phase
+	if j.NeedsDelivered() && ofCurrentSchedule {
 		w.Delivered = delivered
 	}
 	awaited := w.Awaited()

@@ -18,14 +18,15 @@ const heartbeatGrace = time.Minute
 
 const invalidPause = "its pause record is invalid"
 
-// failure returns [Report.Failure].
+// failure says why a job that is not paused is failing, or returns "". A long job is judged by the
+// attempts of its unfinished tick, and any other job by its latest run.
 func failure(j Job, s control.State, now time.Time) string {
 	switch {
-	case s.Rests:
+	case s.Rests: // runs are prevented although the job has no valid pause
 		return invalidPause
 	case s.Chain != nil:
-		if u := Worst(s, now); u.Failing {
-			return u.problem(now)
+		if worst := Worst(s, now); worst.Failing {
+			return worst.problem(now)
 		}
 		return ""
 	case j.Spec.FinishWithin > 0: // the observer does not retry a forced rerun or a run without a tick
@@ -53,26 +54,21 @@ func failedRun(r *control.Record) string {
 	return ""
 }
 
-// problem describes why a unit of an unfinished tick makes no progress, or returns "".
-func (u Unit) problem(now time.Time) (text string) {
-	s := u.State
-	switch {
-	case !u.Failing && !u.Stuck(now):
+// problem describes why a unit of an unfinished tick makes no progress, or returns "". The full form is
+// "partition 2: 3 attempts made no progress: LAST FAILURE; LOOP STATE".
+func (u Unit) problem(now time.Time) string {
+	if !u.Failing && !u.Stuck(now) {
 		return ""
-	case Holder(s, now) == phase.Dead && s.Run != nil && !s.Run.Tick.After(s.Tick):
-		// The holder died during other work, and no attempt has taken over.
-	case Holder(s, now) == phase.Dead:
-		text = crashed(s)
-	case s.Prev != nil && s.Prev.Tick.After(s.Tick):
-		text = failedRun(s.Prev)
 	}
+	text := lastFailure(u.State, now)
 	switch {
 	case u.Attempts > 1:
-		text = fmt.Sprintf("%d attempts made no progress: %s", u.ended(), cmp.Or(text, "no run recorded an error, so the function may be throttled or fail during init"))
+		reason := cmp.Or(text, "no run recorded an error, so the function may be throttled or fail during init")
+		text = fmt.Sprintf("%d attempts made no progress: %s", u.endedAttempts(), reason)
 	case text == "":
 		return ""
 	}
-	if loop := LoopState(s.Cursor); loop != "" {
+	if loop := LoopState(u.State.Cursor); loop != "" {
 		text += "; " + loop
 	}
 	if u.Partition != nil {
@@ -81,15 +77,30 @@ func (u Unit) problem(now time.Time) (text string) {
 	return text
 }
 
-// ended returns the number of attempts without progress that are no longer running.
-func (u Unit) ended() int {
+// lastFailure describes how the latest attempt of an unfinished tick crashed or failed. It returns "" if
+// the lock records no such attempt.
+func lastFailure(s control.State, now time.Time) string {
+	holderDied := Holder(s, now) == phase.Dead
+	switch {
+	case holderDied && s.Run != nil && !s.Run.Tick.After(s.Tick):
+		return "" // the holder died during other work, and no attempt has taken over
+	case holderDied:
+		return crashed(s)
+	case s.Prev != nil && s.Prev.Tick.After(s.Tick):
+		return failedRun(s.Prev)
+	}
+	return ""
+}
+
+// endedAttempts returns the number of attempts without progress that are no longer running.
+func (u Unit) endedAttempts() int {
 	if u.Phase == phase.Running {
 		return u.Attempts - 1
 	}
 	return u.Attempts
 }
 
-// cause returns [Report.Cause].
+// cause says why the tick r.Overdue is not completed, from the state of the lock. It never returns "".
 func cause(r Report, now time.Time) string {
 	s := r.Lock
 	last := LastRun(s)
@@ -97,7 +108,7 @@ func cause(r Report, now time.Time) string {
 	idleSinceDue := holder == phase.Free && last.Started.Before(r.Overdue)
 	diedBeforeDue := holder == phase.Dead && s.Renewed.Before(r.Overdue)
 	switch {
-	case s.Rests:
+	case s.Rests: // runs are prevented although the job has no valid pause
 		return invalidPause
 	case len(s.Faults) > 0:
 		return s.Faults[0]
@@ -112,44 +123,47 @@ func cause(r Report, now time.Time) string {
 	case holder != phase.Free:
 		return "the lock is still held by " + cmp.Or(s.Holder, "a client without a label")
 	}
-	return cmp.Or(failedRun(&last), fmt.Sprintf("the last run started at %s and ended with outcome %s, but did not complete this tick", formatTime(last.Started), last.Outcome))
+	if text := failedRun(&last); text != "" {
+		return text
+	}
+	return fmt.Sprintf("the last run started at %s and ended with outcome %s, but did not complete this tick", formatTime(last.Started), last.Outcome)
 }
 
 // unfinishedCause says why a started tick is overdue, and what happens next.
 func unfinishedCause(r Report, now time.Time) string {
-	c := r.Lock.Chain
+	chain := r.Lock.Chain
 	problem := Worst(r.Lock, now).problem(now)
-	resumes := "it resumes at the next tick"
+	howItResumes := "it resumes at the next tick"
 	if r.Disabled {
-		resumes = "its schedule is off, so it waits for `solotick resume`"
+		howItResumes = "its schedule is off, so it waits for `solotick resume`"
 	}
-	ends := "its FinishWithin period has ended, and " + resumes
+	periodOver := "its FinishWithin period has ended, and " + howItResumes
 	if r.Phase != phase.OutOfTime {
-		ends = "its FinishWithin period allows no further attempt, and " + resumes
+		periodOver = "its FinishWithin period allows no further attempt, and " + howItResumes
 	}
-	wait := WaitUntil(r.Lock, now)
-	continues := Resumes(r.Lock, now)
+	waitEnd := WaitUntil(r.Lock, now)
+	observerContinues := Resumes(r.Lock, now)
 	switch {
-	case c.Skipping:
+	case chain.Skipping:
 		return "the command that skips the tick has not finished"
-	case c.StoppedBy != "":
-		return "it was stopped by " + c.StoppedBy + "; " + resumes
-	case problem != "" && !continues:
-		return ends + "; " + problem
+	case chain.StoppedBy != "":
+		return "it was stopped by " + chain.StoppedBy + "; " + howItResumes
+	case problem != "" && !observerContinues:
+		return periodOver + "; " + problem
 	case problem != "":
 		return "the observer is still retrying it; " + problem
-	case !wait.IsZero() && !continues: // the function or the observer does not extend the period
-		return "its handler asked to wait until " + formatTime(wait) + ", which is after its FinishWithin period; " + resumes + " after that time"
-	case !wait.IsZero():
-		return "its handler asked to wait until " + formatTime(wait) + ", and the observer continues it then"
-	case !continues:
-		return ends
-	case c.Invocations == 0:
+	case !waitEnd.IsZero() && !observerContinues: // the function or the observer does not extend the period
+		return "its handler asked to wait until " + formatTime(waitEnd) + ", which is after its FinishWithin period; " + howItResumes + " after that time"
+	case !waitEnd.IsZero():
+		return "its handler asked to wait until " + formatTime(waitEnd) + ", and the observer continues it then"
+	case !observerContinues:
+		return periodOver
+	case chain.Invocations == 0:
 		return "it is queued, but the observer has not invoked the job"
 	case r.Neglected(now):
 		return "the observer has not invoked the job to continue it"
 	}
-	return fmt.Sprintf("it is still running after %d invocations, because each new tick or wait grants more time; if its cursor never ends, it runs until an operator pauses the job", c.Invocations)
+	return fmt.Sprintf("it is still running after %d invocations, because each new tick or wait grants more time; if its cursor never ends, it runs until an operator pauses the job", chain.Invocations)
 }
 
 // Neglected reports whether the observer should have continued the unfinished tick by now. That is so if
@@ -165,10 +179,13 @@ func (r Report) Neglected(now time.Time) bool {
 	return true
 }
 
-// excerpt appends "..." to an error that the lock item may have truncated.
+// excerpt appends "..." to an error that the lock item may have truncated without a mark. Such an error
+// has about 120 bytes, or slightly fewer if the limit fell inside a character.
 func excerpt(text string) string {
 	const storedBytes = 120
-	if len(text) > storedBytes-utf8.UTFMax && !strings.Contains(text, "…") { // only earlier releases omit the mark
+	reachesLimit := len(text) > storedBytes-utf8.UTFMax
+	marked := strings.Contains(text, "…") // only earlier releases omit the mark
+	if reachesLimit && !marked {
 		return text + "..."
 	}
 	return text

@@ -8,24 +8,26 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// This file records what a full check sees. The evidence then no longer depends on the job's schedule,
-// on the length of its history, or on the event of the completion that passes it.
+// This file records the missed ticks that a full check sees. A recorded tick stays listed even if the
+// schedule changes, the history expires, or the event of the next completion is lost.
 
-// CheckQueries returns the history that [Report.Checked] needs. It returns nil unless a tick has used
-// up its time since the last check. Call [Report.WithLedger] first.
+// CheckQueries returns the history that [Report.Checked] needs to explain newly missed ticks. It returns nil
+// if the ledger already has every missed tick. Call [Report.WithLedger] first.
 func (r Report) CheckQueries() []history.Query {
 	ticks := r.unrecorded(&r.ledger)
 	if len(ticks) == 0 {
 		return nil
 	}
 	from := ticks[0].due.Add(-time.Minute)
-	if r.Disabled || r.watched.Changed.After(r.Done) { // earlier ticks can have failed under another schedule
+	rescheduledSinceDone := r.watched.Changed.After(r.Done)
+	if r.Disabled || rescheduledSinceDone { // earlier ticks can have failed under another schedule
 		from = later(r.Done, r.at.Add(-MissedRetention))
 	}
 	return intervalQueries(from, time.Time{}, r.Done.IsZero())
 }
 
-// unrecorded returns the ticks that have used up their time, and are newer than all recorded ticks.
+// unrecorded returns the missed ticks that a check must add to the ledger: uncompleted ticks that are too
+// old for a retry, and newer than all recorded ticks. They come from the schedule and from the last failed run.
 func (r Report) unrecorded(l *ledger) tickList {
 	if !r.TracksMissed() {
 		return nil
@@ -33,18 +35,21 @@ func (r Report) unrecorded(l *ledger) tickList {
 	ticks := r.outstanding(l.times)
 	if failed, found := r.failedTick(l.times); found {
 		unlisted := ticks.find(r.failingRun().Tick) < 0
-		if unlisted && !failed.due.After(r.outOfTime()) {
+		tooOldForRetry := !failed.due.After(r.outOfTime())
+		if unlisted && tooOldForRetry {
 			ticks = ticks.with(failed)
 		}
 	}
 	if len(l.ticks) == 0 {
 		return ticks
 	}
-	newest := l.ticks[len(l.ticks)-1].due
-	return slices.DeleteFunc(ticks, func(m missedTick) bool { return !m.due.After(newest.Add(m.times.early())) })
+	newestRecorded := l.ticks[len(l.ticks)-1].due
+	alreadyRecorded := func(m missedTick) bool { return !m.due.After(newestRecorded.Add(m.times.early())) }
+	return slices.DeleteFunc(ticks, alreadyRecorded)
 }
 
-// Checked returns the ledger after a full check. The entries are the results of [Report.CheckQueries].
+// Checked returns the ledger after a full check, which adds the newly missed ticks with their causes. The
+// entries are the results of [Report.CheckQueries].
 func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	if !settingsUnknown(r.job) {
 		stored.Record = withRule(stored.Record, r.job.HasRule())
@@ -53,16 +58,13 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	l.settle(r.Lock, r.watched, r.Done, r.at)
 	if ticks := r.unrecorded(&l); len(ticks) > 0 {
 		// A tick that is not on the schedule counts only if the history shows that a trigger delivered it.
-		ticks = slices.DeleteFunc(ticks, func(m missedTick) bool { return m.times.fingerprint == "" })
-		// The history shows when a pause began, so forget the guess that it explains all earlier ticks.
-		for i, m := range ticks {
-			if m.cause == CausePaused {
-				ticks[i].cause = ""
-			}
-		}
+		offSchedule := func(m missedTick) bool { return m.times.fingerprint == "" }
+		ticks = slices.DeleteFunc(ticks, offSchedule)
+		forgetGuessedPauses(ticks)
 		span := interval{since: r.Done, end: r.outOfTime(), times: l.times, watched: r.watched, now: r.at}
 		l.add(span.explain(ticks, Records{Lock: r.Lock, History: entries}))
 	}
+	// Confirm that the schedule applied to the recorded ticks, so that a later change does not discard them.
 	scheduleInForce := !r.Disabled && !settingsUnknown(r.job)
 	if scheduleInForce && slices.ContainsFunc(l.ticks, l.unconfirmed) {
 		l.Checked = r.at.UnixMilli()
@@ -70,26 +72,42 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	return l.encode(r.at)
 }
 
+// forgetGuessedPauses clears the cause "paused". Without the history, a pause is assumed to explain all ticks
+// before its end, but the history shows when it began.
+func forgetGuessedPauses(ticks tickList) {
+	for i, m := range ticks {
+		if m.cause == CausePaused {
+			ticks[i].cause = ""
+		}
+	}
+}
+
+// withRule returns a stored record that says whether the job's trigger is an EventBridge rule.
 func withRule(record string, rule bool) string {
 	l := decodeLedger(record)
 	l.Rule = &rule
 	return marshal(l)
 }
 
-// settle applies what the lock item shows before the observer has received its events. It reports
-// whether a recent completion has passed ticks, whose own events may still be in flight.
+// settle applies the skip and the completions that the lock item shows, because their events may not have
+// arrived yet. The argument done is the last completed tick.
+//
+// It reports whether a run that ended in the last minute has left recorded ticks behind. Events that
+// explain those ticks may still be in flight.
 func (l *ledger) settle(s control.State, w history.Watched, done, now time.Time) (awaitsEvent bool) {
-	if g, found := skippedPeriod(s); found {
-		l.add(l.dueInGap(g, s, w))
-		l.waive(g, now)
+	if skipped, found := skippedPeriod(s); found {
+		l.add(l.dueInGap(skipped, s, w))
+		l.waive(skipped, now)
 	}
+	// Remove the ticks that have completed after they were recorded as missed.
 	if i := l.ticks.find(done); i >= 0 && l.ticks[i].passed.IsZero() {
 		l.ticks = l.ticks.withoutDelivered(done)
 	}
 	if run := s.Prev; run != nil && rerunCompleted(s, run.Tick, time.Time{}) {
 		l.ticks = l.ticks.withoutDelivered(run.Tick)
 	}
-	passesTicks := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) })
+	newlyPassed := func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) }
+	passesTicks := slices.ContainsFunc(l.ticks, newlyPassed)
 	l.pass(done, now)
 	justEnded := s.Prev != nil && now.Sub(s.Prev.Ended) < time.Minute
 	return passesTicks && justEnded

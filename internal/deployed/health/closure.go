@@ -52,10 +52,12 @@ func (c Closure) names(tick time.Time) bool {
 	return !c.Trigger && !tick.Before(start) && !tick.After(c.end())
 }
 
-// end returns the newest closed tick. A tick that was not yet due cannot be closed.
+// end returns the end of the closed range: the end of Last's minute, or the time of the closure if that is
+// earlier. A tick that was not yet due cannot be closed.
 func (c Closure) end() time.Time {
-	if end := c.Last.Truncate(time.Minute).Add(time.Minute - time.Millisecond); end.Before(c.At) {
-		return end
+	endOfMinute := c.Last.Truncate(time.Minute).Add(time.Minute - time.Millisecond)
+	if endOfMinute.Before(c.At) {
+		return endOfMinute
 	}
 	return c.At
 }
@@ -70,7 +72,8 @@ func (all Closures) hide(e Entry) bool {
 func (c Closure) hides(e Entry) bool {
 	includesSince := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
 	includesStart := includesSince || c.names(e.First)
-	return includesStart && c.names(e.Last) && !e.At.After(c.At)
+	evidenceIsNewer := e.At.After(c.At)
+	return includesStart && c.names(e.Last) && !evidenceIsNewer
 }
 
 // WithClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
@@ -79,8 +82,11 @@ func (r Report) WithClosures(all Closures) Report {
 	r.Closures = all
 	var lastApplied *Closure
 	failsByRun := r.Failure != "" && r.job.Problem == "" && r.Lock.Chain == nil && !r.Lock.Rests
-	if run := r.failingRun(); failsByRun && r.closable(run.Tick) {
-		if c, found := all.Of(run.Tick); found && !run.Started.After(c.At) {
+	run := r.failingRun()
+	if failsByRun && r.closable(run.Tick) {
+		c, found := all.Of(run.Tick)
+		startedAfterClosure := run.Started.After(c.At) // that is a new failure
+		if found && !startedAfterClosure {
 			r.Failure = ""
 			lastApplied = &c
 		}
@@ -106,10 +112,12 @@ func (r Report) closable(tick time.Time) bool {
 	return !tick.IsZero() && !r.job.Tickless && !nextRunCovers
 }
 
-// NewClosure returns the closure of the ticks from first to last. It omits the newest ticks of a range if they
-// are not listed yet, because they can still fail.
+// NewClosure returns the closure of the ticks from first to last. It ends the range early if its newest
+// ticks can still run, so that their failure is not hidden. It also sets Since, from the entries that
+// the closure hides.
 func (r Report) NewClosure(first, last time.Time) Closure {
 	c := Closure{First: first, Last: last, At: r.at}
+	// A tick can be closed if it is the first of the range, completed, too old for a retry, or listed.
 	newestClosable := latest(first, r.Done, r.outOfTime())
 	for _, e := range r.Unfinished().All() {
 		newestClosable = later(newestClosable, e.Last)
@@ -134,9 +142,11 @@ var (
 // the job's unfinished work. A gap, or work left in several ticks, can be closed only as a whole.
 func (r Report) CheckClose(first, last time.Time) error {
 	c := Closure{First: first, Last: last, At: r.at}
-	if r.job.CatchesUp() && last.Truncate(time.Minute).After(r.Done) {
+	includesUncompleted := last.Truncate(time.Minute).After(r.Done)
+	if r.job.CatchesUp() && includesUncompleted {
 		return ErrUseSkip
 	}
+	// Apply the closure to a copy of the report, and see whether anything changes.
 	closed := r.WithClosures(append(slices.Clip(r.Closures), c))
 	same := func(a, b Entry) bool { return a.Kind == b.Kind && a.Count == b.Count && a.First.Equal(b.First) }
 	sameList := slices.EqualFunc(r.Unfinished().All(), closed.Unfinished().All(), same)

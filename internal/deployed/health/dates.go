@@ -15,9 +15,11 @@ const TriggerIdle = "idle"
 // AwaitsLastTick reports whether a job's schedule has ended, but its last ticks can still make the job
 // overdue. Until then, the schedule counts as enabled.
 func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time.Time) bool {
-	if !j.OutsideDates || j.Ends.IsZero() || now.Before(j.Ends) {
+	if !j.OutsideDates || j.Ends.IsZero() || now.Before(j.Ends) { // the schedule has not ended
 		return false
 	}
+	// Treat the schedule as enabled, and see whether the tick that it awaits was due before the end. That
+	// counts only if the observer still monitors the enabled schedule.
 	j.Disabled = false
 	w, err := j.Entry().Watch()
 	if err != nil || watched.Rhythm != j.Entry().Fingerprint() {
@@ -43,8 +45,9 @@ func untilEnd(j Job, t time.Time) time.Time {
 // Lost returns the job's [catalog.Job.Lost].
 func (r Report) Lost() string { return r.job.Lost }
 
-// offState returns the job with its final value of Disabled, and [Report.Off]. It also reports whether
-// the state of the trigger is a problem.
+// offState decides whether the job's trigger is off, from the deployment and from what the observer has seen.
+// It returns the job with its final value of Disabled, and the value of [Report.Off]. The result problem is
+// true if the trigger was disabled, deleted or bypassed unexpectedly, which causes an alert.
 func offState(j Job, lock control.State, watched history.Watched, now time.Time) (_ Job, off string, problem bool) {
 	switch {
 	case j.Bypassed:

@@ -132,8 +132,9 @@ func (e Entry) Ticks() (ticks []time.Time) {
 	return ticks
 }
 
-// does reports whether the remedy of e does the work of another entry too.
-func (e Entry) does(other Entry) bool {
+// doesWorkOf reports whether the remedy of e makes the remedy of another entry unnecessary. In general, a
+// forced rerun does that for every entry within its ticks.
+func (e Entry) doesWorkOf(other Entry) bool {
 	forces := e.Remedy.Action == ForceTick || e.Remedy.Action == ForceRange
 	includesOther := e.Includes(other.First) && e.Includes(other.Last)
 	if !forces || !includesOther {
@@ -142,6 +143,7 @@ func (e Entry) does(other Entry) bool {
 	if e.Kind == KindGap && other.Kind == KindWorkLeft && other.Last.Equal(e.Last) {
 		return false // a rerun of that tick covers only the tick's own interval
 	}
-	resumes := e.Kind == KindWorkLeft && !e.Remedy.Repeats // it does not return to the items of earlier pages
-	return !resumes || other.Kind == KindIgnoredError
+	// A rerun that starts at the cursor clears an ignored error, but does not return to earlier pages.
+	startsAtCursor := e.Kind == KindWorkLeft && !e.Remedy.Repeats
+	return !startsAtCursor || other.Kind == KindIgnoredError
 }

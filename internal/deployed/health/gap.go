@@ -17,12 +17,13 @@ func GapQueries(s control.State, now time.Time) []history.Query {
 	if g == nil || g.From.IsZero() {
 		return nil
 	}
-	skipped := !g.To.Before(s.Tick)
+	skipped := !g.To.Before(s.Tick) // a gap that CatchUp cut off ends before the completed tick
 	historyExpired := now.Sub(g.To) > history.Retention
 	if skipped || historyExpired || leftWorkAt(s, g.To) {
 		return nil
 	}
-	// A skip follows the end of its gap, which can hold more failed runs than one query returns.
+	// The first query finds failed runs in the gap. They can fill its limit, so the second query looks for
+	// an operator's skip, which is recorded at the end of the gap.
 	return []history.Query{
 		{From: g.From, Limit: 1000, OldestFirst: true},
 		{From: g.To.Add(-time.Second), Limit: 1000, OldestFirst: true},
@@ -54,24 +55,24 @@ func (r Report) GapHasDueTime() bool {
 // with a skip, a pause or a change of the schedule. A pause does not excuse ticks that had failed.
 func GapNotice(s control.State, w history.Watched, entries []history.Entry) (_ Notice, found bool) {
 	g := s.Gap
-	failed := false
-	for _, e := range entries {
-		h := e.Detail.About()
-		switch d := e.Detail.(type) {
+	runFailed := false
+	for _, entry := range entries {
+		tick := entry.Detail.About().Tick
+		switch d := entry.Detail.(type) {
 		case events.ControlChanged:
-			if d.Control == events.ControlSkip && sameSecond(h.Tick, g.To) {
+			if d.Control == events.ControlSkip && sameSecond(tick, g.To) {
 				return Notice{}, false
 			}
 		case events.RunEnded:
-			inside := h.Tick.Sub(g.From) >= time.Second && !h.Tick.After(g.To)
+			inside := tick.Sub(g.From) >= time.Second && !tick.After(g.To)
 			if causeOf(d.Outcome) == CauseFailed && inside {
-				failed = true
+				runFailed = true
 			}
 		}
 	}
 	resumedOrRescheduled := w.Since.After(g.From)
 	pauseOverlaps := s.Paused != nil && s.Paused.Until.After(g.From) && s.Paused.At.Before(s.Tick)
-	if !failed && (resumedOrRescheduled || pauseOverlaps) {
+	if !runFailed && (resumedOrRescheduled || pauseOverlaps) {
 		return Notice{}, false
 	}
 	return Notice{

@@ -19,23 +19,27 @@ type storedGap struct {
 
 // overlaps reports whether the gaps share more than the second that rounding can add.
 func (g storedGap) overlaps(other control.Gap) bool {
-	return other.To.Sub(fromMilli(g.From)) > time.Second && fromMilli(g.To).Sub(other.From) > time.Second
+	startsBeforeOtherEnds := other.To.Sub(fromMilli(g.From)) > time.Second
+	endsAfterOtherStarts := fromMilli(g.To).Sub(other.From) > time.Second
+	return startsBeforeOtherEnds && endsAfterOtherStarts
 }
 
-// gapOf returns the lock item's gap. It reports false for the time before a job's first run, and for a
-// gap that only repeats work left.
+// gapOf returns the lock item's gap. It reports false if there is none, if it is the time before the job's
+// first run, or if an entry of work left already describes the same period.
 func gapOf(s control.State) (_ control.Gap, found bool) {
 	g := s.Gap
 	if g == nil || g.From.IsZero() {
 		return control.Gap{}, false
 	}
-	repeats := slices.ContainsFunc(s.Undone, func(u control.Undone) bool {
-		return sameSecond(u.Tick, g.To) && u.Since.Sub(g.From) < time.Second
+	listedAsWorkLeft := slices.ContainsFunc(s.Undone, func(left control.Undone) bool {
+		includesStart := left.Since.Sub(g.From) < time.Second
+		return sameSecond(left.Tick, g.To) && includesStart
 	})
-	return *g, !repeats
+	return *g, !listedAsWorkLeft
 }
 
-// recordGap copies the lock item's gap.
+// recordGap copies the lock item's gap to the ledger, where it replaces the copies that it overlaps. An
+// identical copy stays, so that a duplicate event does not extend its retention.
 func (l *ledger) recordGap(s control.State, now time.Time) {
 	g, found := gapOf(s)
 	if !found {
@@ -45,29 +49,33 @@ func (l *ledger) recordGap(s control.State, now time.Time) {
 	if slices.ContainsFunc(l.Gaps, func(old storedGap) bool { return old.From == stored.From && old.To == stored.To }) {
 		return
 	}
-	l.Gaps = append(slices.DeleteFunc(l.Gaps, func(old storedGap) bool { return old.overlaps(g) }), stored)
+	l.Gaps = slices.DeleteFunc(l.Gaps, func(old storedGap) bool { return old.overlaps(g) })
+	l.Gaps = append(l.Gaps, stored)
 }
 
-// coverGaps removes the time that a rerun of the interval (since, tick] has covered. Like the lock item's
-// gap, a copy shrinks only from its start. A rule's tick can differ from its due time by seconds.
+// coverGaps removes from the ledger's gaps the time that a rerun of the interval (since, tick] has covered.
+// Like the lock item's gap, a copy shrinks only from its start, so a rerun of its middle changes nothing.
 func (l *ledger) coverGaps(since, tick time.Time) {
-	var rest []storedGap
+	var remaining []storedGap
 	for _, g := range l.Gaps {
-		from := fromMilli(g.From)
-		missesStart := since.Sub(from) >= time.Minute || tick.Sub(from) <= time.Second
-		reachesEnd := !tick.Before(fromMilli(g.To).Truncate(time.Minute))
+		from, to := fromMilli(g.From), fromMilli(g.To)
+		startsAfterGapStart := since.Sub(from) >= time.Minute // a rule fires at any second of its minute
+		endsBeforeGap := tick.Sub(from) <= time.Second        // a gap is rounded to seconds
+		endsInsideGap := tick.Before(to.Truncate(time.Minute))
 		switch {
-		case missesStart:
-			rest = append(rest, g)
-		case !reachesEnd:
+		case startsAfterGapStart, endsBeforeGap:
+			remaining = append(remaining, g)
+		case endsInsideGap:
 			g.From = tick.UnixMilli()
-			rest = append(rest, g)
+			remaining = append(remaining, g)
+		default: // the rerun has covered the whole gap, so it is dropped
 		}
 	}
-	l.Gaps = rest
+	l.Gaps = remaining
 }
 
-// gapEntries returns the lock item's gap, and the earlier gaps that it has replaced.
+// gapEntries returns the entries for the lock item's gap, and for the earlier gaps that only the ledger keeps.
+// It omits an earlier gap whose last tick the latest run has just rerun.
 func (r Report) gapEntries() (entries []Entry) {
 	current, found := gapOf(r.Lock)
 	if found && !r.listedAsMissed(current) {
@@ -83,7 +91,8 @@ func (r Report) gapEntries() (entries []Entry) {
 	return entries
 }
 
-// listedAsMissed reports whether the ledger accounts for a gap, because it has a missed or rerun tick in it.
+// listedAsMissed reports whether a gap needs no entry, because the ledger tracks its ticks individually: it has
+// a missed or rerun tick in the gap, and no copy of the gap itself.
 func (r Report) listedAsMissed(g control.Gap) bool {
 	copied := slices.ContainsFunc(r.ledger.Gaps, func(s storedGap) bool { return s.overlaps(g) })
 	if !r.TracksMissed() || copied {
@@ -94,6 +103,8 @@ func (r Report) listedAsMissed(g control.Gap) bool {
 	return hasMissed || hasRerun
 }
 
+// gapEntry returns the entry of a gap. Its remedy is a rerun of the gap's last tick, unless the job does not
+// catch up. Such a job needs a run for each due time, and has no remedy if its schedule has changed since.
 func (r Report) gapEntry(g control.Gap) Entry {
 	e := Entry{Kind: KindGap, First: r.firstDue(g.From, g.To), Last: g.To, Since: g.From, Level: Healthy, Remedy: forceTick(g.To)}
 	switch {
@@ -103,7 +114,7 @@ func (r Report) gapEntry(g control.Gap) Entry {
 	case hasStart(g.From) && r.changed.After(g.From): // the current schedule could select ticks that were never due
 		e.Remedy = Remedy{}
 		e.ticksUnknown = true
-	case e.First.Before(e.Last):
+	case e.First.Before(e.Last): // the gap has several due times
 		e.Remedy.Action = ForceRange
 		e.Remedy.First = g.From.Add(time.Second)
 	}

@@ -33,68 +33,74 @@ type storedError struct {
 // its tick.
 func (l *ledger) recordIgnored(i control.IgnoredError) {
 	stored := storedError{Tick: i.Tick.UnixMilli(), At: i.At.UnixMilli(), Err: cut.Short(i.Err, 120), AfterCommit: i.AfterCommit}
-	known := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Tick == stored.Tick })
+	sameTick := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Tick == stored.Tick })
 	switch {
-	case known < 0:
+	case sameTick < 0:
 		l.Ignored = append(l.Ignored, stored)
-	case stored.At > max(l.Ignored[known].At, l.Ignored[known].Rerun):
-		l.Ignored[known] = stored
+	case stored.At > max(l.Ignored[sameTick].At, l.Ignored[sameTick].Rerun):
+		l.Ignored[sameTick] = stored
 	}
 	l.limitIgnored()
 }
 
-// limitIgnored applies the limits after one error was added. It drops the oldest error whose tick has been
-// rerun, or else the oldest of all.
+// limitIgnored applies the limits after one error was added. It clears the text of the error that is no longer
+// among the newest maxErrorTexts. Beyond maxIgnored, it drops the oldest error whose tick has been rerun, or
+// else the oldest of all.
 func (l *ledger) limitIgnored() {
-	if n := len(l.Ignored) - maxErrorTexts; n > 0 {
-		l.Ignored[n-1].Err = ""
+	if withoutText := len(l.Ignored) - maxErrorTexts; withoutText > 0 {
+		l.Ignored[withoutText-1].Err = ""
 	}
 	if len(l.Ignored) <= maxIgnored {
 		return
 	}
-	oldest := max(slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Rerun != 0 }), 0)
-	if dropped := l.Ignored[oldest]; dropped.Rerun == 0 {
+	i := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Rerun != 0 })
+	i = max(i, 0)                                    // if none was rerun, drop the oldest
+	if dropped := l.Ignored[i]; dropped.Rerun == 0 { // unfinished work is lost from the list
 		l.dropUntil(fromMilli(dropped.At).Add(ignoredLifetime))
 	}
-	l.Ignored = slices.Delete(l.Ignored, oldest, oldest+1)
+	l.Ignored = slices.Delete(l.Ignored, i, i+1)
 }
 
-// coverIgnored marks the errors in the interval of a rerun that has completed a tick.
+// coverIgnored marks the errors that a completed rerun has repaired: those of its tick and of the earlier
+// ticks in its interval, unless the error is newer than the rerun. Ticks are compared with a tolerance of a
+// minute, because a rule fires at any second.
 func (l *ledger) coverIgnored(rerun events.RunEnded, tick time.Time) {
 	for i, stored := range l.Ignored {
-		at := fromMilli(stored.Tick)
-		inside := !rerun.Since.IsZero() && at.Sub(rerun.Since) >= time.Minute && at.Before(tick)
-		covered := inside || sameMinute(at, tick)
-		if covered && rerun.At.UnixMilli() > stored.At {
+		errorTick := fromMilli(stored.Tick)
+		inInterval := !rerun.Since.IsZero() && errorTick.Sub(rerun.Since) >= time.Minute && errorTick.Before(tick)
+		covered := inInterval || sameMinute(errorTick, tick)
+		rerunIsNewer := rerun.At.UnixMilli() > stored.At
+		if covered && rerunIsNewer {
 			l.Ignored[i].Rerun = rerun.At.UnixMilli()
 		}
 	}
 }
 
-// ignoredEntries returns the lock item's ignored error, and the earlier ones that it has replaced.
+// ignoredEntries returns one entry for each tick with an ignored error. It takes the error from the lock item,
+// or else from the ledger, or else from the history. A copy in the ledger counts until its tick is rerun.
 func (r Report) ignoredEntries() (entries []Entry) {
-	add := func(i control.IgnoredError, level Level) {
-		if !slices.ContainsFunc(entries, func(e Entry) bool { return e.Includes(i.Tick) }) {
-			e := Entry{Kind: KindIgnoredError, First: i.Tick, Last: i.Tick, Count: 1, At: i.At, Level: level, Ignored: i}
-			e.Remedy = forceTick(i.Tick, FixCause)
+	addOnce := func(ignored control.IgnoredError, level Level) {
+		if !slices.ContainsFunc(entries, func(e Entry) bool { return e.Includes(ignored.Tick) }) {
+			e := Entry{Kind: KindIgnoredError, First: ignored.Tick, Last: ignored.Tick, Count: 1, At: ignored.At, Level: level, Ignored: ignored}
+			e.Remedy = forceTick(ignored.Tick, FixCause)
 			entries = append(entries, e)
 		}
 	}
-	if i := r.Lock.Ignored; i != nil {
-		add(*i, Incomplete)
+	if ignored := r.Lock.Ignored; ignored != nil {
+		addOnce(*ignored, Incomplete)
 	}
 	for _, stored := range r.ledger.Ignored {
-		i := control.IgnoredError{Tick: fromMilli(stored.Tick), At: fromMilli(stored.At), AfterCommit: stored.AfterCommit}
-		i.Err = cmp.Or(stored.Err, "see the history")
-		justRerun := rerunCompleted(r.Lock, i.Tick, i.At) && !retried(r.Lock, i.Tick)
+		ignored := control.IgnoredError{Tick: fromMilli(stored.Tick), At: fromMilli(stored.At), AfterCommit: stored.AfterCommit}
+		ignored.Err = cmp.Or(stored.Err, "see the history")
+		justRerun := rerunCompleted(r.Lock, ignored.Tick, ignored.At) && !retried(r.Lock, ignored.Tick)
 		rerun := stored.Rerun != 0 || justRerun
-		completed := !i.Tick.After(r.Lock.Tick)
+		completed := !ignored.Tick.After(r.Lock.Tick)
 		if !rerun && completed {
-			add(i, Incomplete)
+			addOnce(ignored, Incomplete)
 		}
 	}
-	if i := r.past.ignored; i != nil {
-		add(*i, Healthy) // status does not read the history
+	if ignored := r.past.ignored; ignored != nil {
+		addOnce(*ignored, Healthy) // it must not affect the health, because status does not read the history
 	}
 	return entries
 }

@@ -26,18 +26,19 @@ type interval struct {
 	now        time.Time
 }
 
-// intervalQueries returns both ends of a period's history. The checks have explained the ticks between
-// them. Without a completed tick, the period can include those of a deleted lock item, so only its end counts.
-func intervalQueries(from, to time.Time, first bool) []history.Query {
+// intervalQueries returns queries for the newest and the oldest 1,000 entries of a period. Full checks have
+// already explained any ticks between them. If the lock item had no completed tick, the oldest entries can
+// belong to a deleted item, so only the newest are read.
+func intervalQueries(from, to time.Time, noCompletedTick bool) []history.Query {
 	queries := []history.Query{{From: from, To: to, Limit: 1000}}
-	if !first {
+	if !noCompletedTick {
 		queries = append(queries, history.Query{From: from, To: to, Limit: 1000, OldestFirst: true})
 	}
 	return queries
 }
 
-// trackedSince returns the time after which a due time of the current schedule can be found missed
-// without a recorded run.
+// trackedSince returns when the observer began to track the job's current schedule. An earlier due time counts
+// as missed only if it has a recorded run.
 func trackedSince(w history.Watched) time.Time { return later(w.Tracked, w.Changed) }
 
 // explain returns the interval's missed ticks with their causes, given its due times. It adds the other
@@ -57,7 +58,8 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 	return ticks
 }
 
-// withRuns applies each recorded run that did not complete its tick. It also returns the completed ticks.
+// withRuns gives the ticks their causes from the recorded runs; see [interval.withRun]. It also returns the ticks
+// that those runs completed, which the caller must remove from the list.
 func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList, completed []time.Time) {
 	for _, entry := range entries {
 		switch d := entry.Detail.(type) {
@@ -74,7 +76,7 @@ func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList,
 				continue
 			}
 			if i := ticks.find(v.onTime(d.Tick)); i >= 0 {
-				ticks[i].blocked = true
+				ticks[i].blocked = true // see [missedTick]
 			}
 		}
 	}
@@ -94,38 +96,39 @@ func (v interval) markPaused(ticks tickList, records Records) {
 	}
 }
 
-// markBypassedRetries marks the failed ticks that Lambda could still retry when a tick without a recorded
-// run was due. A bypass would explain that tick, and would also have let the retry run without the lock.
+// markBypassedRetries marks a failed tick as blocked if a tick without a recorded run follows within missedDelay.
+// An operator may have bypassed the lock at that time, so Lambda's retry of the failed tick may have run
+// without leaving a record.
 func markBypassedRetries(ticks tickList) {
-	var unrecorded time.Time // the next due time without a recorded run
+	var nextUnrecorded time.Time // the next due time without a recorded run
 	for i, m := range slices.Backward(ticks) {
-		retryOverlaps := !unrecorded.IsZero() && unrecorded.Sub(m.due) <= missedDelay
+		retryOverlaps := !nextUnrecorded.IsZero() && nextUnrecorded.Sub(m.due) <= missedDelay
 		switch {
 		case !m.hasCause():
-			unrecorded = m.due
+			nextUnrecorded = m.due
 		case m.cause == CauseFailed && retryOverlaps:
 			ticks[i].blocked = true
 		}
 	}
 }
 
-// markMissingRetries marks the failed and rejected ticks that have fewer recorded attempts than Lambda makes
-// by default.
+// markMissingRetries sets retryMissing for each delivered tick that has fewer recorded attempts than Lambda
+// makes by default, which is the first attempt and [job.MaxRetries] retries.
 func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
 	type attempt struct {
-		tick int   // an index of ticks
-		at   int64 // tells attempts apart, because queries can return an entry twice
+		index int   // of the tick in ticks
+		at    int64 // tells attempts apart, because queries can return an entry twice
 	}
 	seen := map[attempt]bool{}
 	attempts := make([]int, len(ticks))
 	for _, entry := range entries {
 		switch entry.Detail.(type) {
 		case events.RunStarted, events.RunEnded:
-			h := entry.Detail.About()
-			a := attempt{tick: ticks.find(v.onTime(h.Tick)), at: h.At.UnixMilli()}
-			if a.tick >= 0 && !seen[a] {
-				seen[a] = true
-				attempts[a.tick]++
+			run := entry.Detail.About()
+			key := attempt{index: ticks.find(v.onTime(run.Tick)), at: run.At.UnixMilli()}
+			if key.index >= 0 && !seen[key] {
+				seen[key] = true
+				attempts[key.index]++
 			}
 		}
 	}
@@ -149,25 +152,28 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 	}
 	m := v.times.locate(v.onTime(tick))
 	inside := m.due.After(v.since.Add(m.times.early())) && !tick.After(v.end)
-	if !scheduled || !inside || ticks.index(m) >= 0 {
+	listed := ticks.index(m) >= 0 // possibly under another schedule
+	if !scheduled || !inside || listed {
 		return ticks
 	}
 	m.cause = cause
 	return slices.Insert(ticks, ticks.search(m.due)+1, m)
 }
 
-// withoutUnproven removes the ticks for which only absent evidence speaks, if the lock item had no
-// completed tick. Before its first recorded run, the function may have run without the lock. After a
-// recorded completion, the item was deleted, and the events of later completions may be lost.
+// withoutUnproven removes the ticks that may not have been missed, for a lock item without a completed tick.
+//
+// If the history shows an earlier completion, the lock item was deleted, and the events of later completions
+// may be lost. Only ticks with a recorded run since that completion stay. Otherwise the job is new, and may
+// have run without the lock at first, so the ticks before its first recorded run are removed.
 func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickList {
-	var deleted time.Time // the newest tick that the deleted item had completed
+	var lastCompleted time.Time // by the deleted lock item
 	for _, tick := range completed {
 		if tick.Before(v.end) {
-			deleted = later(deleted, tick)
+			lastCompleted = later(lastCompleted, tick)
 		}
 	}
-	if !deleted.IsZero() {
-		return slices.DeleteFunc(ticks, func(m missedTick) bool { return m.cause == "" || m.due.Before(deleted) })
+	if !lastCompleted.IsZero() {
+		return slices.DeleteFunc(ticks, func(m missedTick) bool { return !m.hasCause() || m.due.Before(lastCompleted) })
 	}
 	if firstRun := slices.IndexFunc(ticks, missedTick.hasCause); firstRun >= 0 {
 		return ticks[firstRun:]
@@ -175,8 +181,10 @@ func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickLis
 	return ticks
 }
 
-// onTime moves a rule's tick back by a minute if it has slipped into the next minute, which can have its own
-// due time. It assumes that the rule fires at most 30 seconds later in its minute than it did for since.
+// onTime corrects a cron rule's tick that has slipped into the next minute, and returns any other tick unchanged.
+// If the rule usually fires at second 50, a tick at 12:01:05 was due at 12:00, so the result is 12:00:05.
+//
+// The usual delay is that of the tick v.since. A slipped tick is less than 30 seconds later than usual.
 func (v interval) onTime(tick time.Time) time.Time {
 	t := v.times
 	if !t.rule || t.every > 0 || v.since.IsZero() {
@@ -191,6 +199,7 @@ func (v interval) onTime(tick time.Time) time.Time {
 	return tick
 }
 
+// causeOf returns the [MissedTicks.Cause] for a run's outcome, or "" if the outcome explains no missed tick.
 func causeOf(outcome string) string {
 	switch o := singleton.Outcome(outcome); {
 	case o.Err():
@@ -203,40 +212,41 @@ func causeOf(outcome string) string {
 	return ""
 }
 
-// pausedBetween returns a period that includes the pauses of an interval. A bound is zero if nothing
-// shows it.
+// pausedBetween returns the period from the earliest known start of a pause to the latest known end, which is
+// now if the job is still paused. It combines the monitoring state, the lock item and the history. A bound is
+// zero if none of them shows it.
 func pausedBetween(w history.Watched, records Records, now time.Time) (from, to time.Time) {
-	began := func(at time.Time) {
+	extendBackTo := func(at time.Time) {
 		if from.IsZero() || at.Before(from) {
 			from = at
 		}
 	}
 	to = pauseEnd(w)
-	if w.Rests {
+	if w.Rests { // the job was paused at the last check
 		to = now
 	}
-	if p := records.Lock.Paused; p != nil {
-		began(p.At)
+	if pause := records.Lock.Paused; pause != nil {
+		extendBackTo(pause.At)
 		if records.Lock.Rests {
 			to = now
 		} else { // the pause has expired
-			to = later(to, p.Until)
+			to = later(to, pause.Until)
 		}
 	}
 	for _, entry := range records.History {
 		switch d := entry.Detail.(type) {
 		case events.RunEnded:
 			if !d.PausedAt.IsZero() {
-				began(d.PausedAt)
+				extendBackTo(d.PausedAt)
 				to = later(to, d.At)
 			}
 		case events.ControlChanged:
 			switch d.Control {
 			case events.ControlPause:
-				began(d.At)
+				extendBackTo(d.At)
 			case events.ControlResume:
 				to = later(to, d.At)
-			default:
+			default: // other operator actions do not affect a pause
 			}
 		}
 	}
@@ -246,9 +256,11 @@ func pausedBetween(w history.Watched, records Records, now time.Time) (from, to 
 	return from, to
 }
 
-// pauseEnd returns when the latest pause under the current schedule ended, or zero.
+// pauseEnd returns when the latest pause under the current schedule ended. It returns zero if the job is still
+// paused, or has not been paused.
 func pauseEnd(w history.Watched) time.Time {
-	if w.Rests || !w.Since.After(w.Changed) {
+	wasPaused := w.Since.After(w.Changed) // a schedule change sets both times, and a pause sets only Since
+	if w.Rests || !wasPaused {
 		return time.Time{}
 	}
 	return w.Since

@@ -33,28 +33,21 @@ type Skips struct {
 	Items []events.SkippedItem // the new items that the lock still lists
 }
 
-// NewSkips returns the skipped items of completed ticks, given how many were already reported
-// and the last completed tick at that time. It omits the items of unfinished work, because a later
-// attempt may still handle them.
+// NewSkips returns the skipped items that are not yet reported. The argument reported is the Total of the
+// previous call, and through is the last completed tick at that time.
+//
+// Only the items of completed ticks are settled, because a later attempt may still handle the others. The lock
+// item counts all items but lists only the newest, so New can exceed the length of Items.
 func NewSkips(s control.State, reported int, through time.Time) Skips {
 	settled := slices.DeleteFunc(slices.Clone(s.Skipped), func(item events.SkippedItem) bool { return item.Tick.After(s.Tick) })
 	unsettled := len(s.Skipped) - len(settled)
 	if len(settled) == 0 && unsettled > 0 { // the unfinished tick may have skipped more items than are listed
 		return Skips{Total: reported}
 	}
-	if len(settled) > 0 && mayAddItems(s, settled[len(settled)-1].Tick) {
+	if len(settled) > 0 && mayAddItems(s, settled[len(settled)-1].Tick) { // wait, and report them together
 		return Skips{Total: reported}
 	}
-	// A rerun can add its items after those of a tick that completes later. Put the new ticks last.
-	var ofOldTicks, ofNewTicks []events.SkippedItem
-	for _, item := range settled {
-		if item.Tick.After(through) {
-			ofNewTicks = append(ofNewTicks, item)
-		} else {
-			ofOldTicks = append(ofOldTicks, item)
-		}
-	}
-	copy(settled, slices.Concat(ofOldTicks, ofNewTicks))
+	moveNewTicksLast(settled, through)
 
 	total := max(s.SkippedTotal-unsettled, 0)
 	if total < reported { // the lock item was replaced
@@ -67,6 +60,20 @@ func NewSkips(s control.State, reported int, through time.Time) Skips {
 	}
 	listed := min(unreported, len(settled))
 	return Skips{Total: total, New: unreported, Items: settled[len(settled)-listed:]}
+}
+
+// moveNewTicksLast moves the items of ticks newer than through to the end, and otherwise keeps the order. A
+// rerun of an old tick can have added its items after them.
+func moveNewTicksLast(items []events.SkippedItem, through time.Time) {
+	var ofOldTicks, ofNewTicks []events.SkippedItem
+	for _, item := range items {
+		if item.Tick.After(through) {
+			ofNewTicks = append(ofNewTicks, item)
+		} else {
+			ofOldTicks = append(ofOldTicks, item)
+		}
+	}
+	copy(items, slices.Concat(ofOldTicks, ofNewTicks))
 }
 
 // mayAddItems reports whether a forced rerun or a run without a tick can still skip items of a tick.
@@ -98,39 +105,39 @@ func (i Item) SkipFlags() []string {
 // FailedItems returns the items at which the job or its partitions have failed, unless an operator
 // has already asked to skip them.
 func FailedItems(s control.State, now time.Time) (items []Item) {
-	add := func(lock control.State, cursor string, item Item) {
-		at, _ := itemloop.Parse(cursor) // another kind of cursor names no item
-		namesItem := at.Next != "" && !at.SkipNext
-		if namesItem && failedAt(lock, at.Next, now) {
-			item.Key = at.Next
+	addItemAtCursor := func(lock control.State, cursor string, item Item) {
+		position, _ := itemloop.Parse(cursor) // another kind of cursor names no item
+		namesItem := position.Next != "" && !position.SkipNext
+		if namesItem && mayHaveFailedAtItem(lock, position.Next, now) {
+			item.Key = position.Next
 			items = append(items, item)
 		}
 	}
 	for _, u := range awaited(s, now) {
 		lock := u.State
 		unfinished := lock.CursorTick.After(s.Tick)
-		failed := u.Failing || failedIn(lock, lock.CursorTick, now)
+		failed := u.Failing || failedInTick(lock, lock.CursorTick, now)
 		if unfinished && failed {
-			add(lock, lock.Cursor, Item{Partition: u.Partition})
+			addItemAtCursor(lock, lock.Cursor, Item{Partition: u.Partition})
 		}
 	}
-	if r := s.Rerun; r != nil && !r.Done && failedIn(s, r.Tick, now) {
-		add(s, r.Cursor, Item{Rerun: r.Tick})
+	if rerun := s.Rerun; rerun != nil && !rerun.Done && failedInTick(s, rerun.Tick, now) {
+		addItemAtCursor(s, rerun.Cursor, Item{Rerun: rerun.Tick})
 	}
 	return items
 }
 
-// failedAt reports whether the item that a lock's cursor names can be the cause of its latest
-// failure. The cursor still names that item if a later run fails before it, as in the list function.
-// A run that crashed has recorded no error.
-func failedAt(s control.State, key string, now time.Time) bool {
-	r := s.Prev
-	retrying := s.Held() && r != nil && r.Err != "" && Holder(s, now) == phase.Live
+// mayHaveFailedAtItem reports whether the item at a lock's cursor can be the cause of its latest failure: the
+// recorded error blames the item, or the error is unknown, as after a crash. The cursor alone proves nothing,
+// because a run can fail before it reaches the item, as in the list function.
+func mayHaveFailedAtItem(s control.State, key string, now time.Time) bool {
+	prev := s.Prev
+	retrying := s.Held() && prev != nil && prev.Err != "" && Holder(s, now) == phase.Live
 	if retrying {
-		return itemloop.Blames(r.Err, key)
+		return itemloop.Blames(prev.Err, key)
 	}
-	errorUnknown := s.Held() || r == nil || r.Ended.IsZero() || singleton.Outcome(r.Outcome) == Released
-	return errorUnknown || itemloop.Blames(r.Err, key)
+	errorUnknown := s.Held() || prev == nil || prev.Ended.IsZero() || singleton.Outcome(prev.Outcome) == Released
+	return errorUnknown || itemloop.Blames(prev.Err, key)
 }
 
 // RetryFlags returns the flags of the run command that retries a tick's skipped items.
@@ -138,12 +145,13 @@ func RetryFlags(tick time.Time) []string {
 	return []string{"--tick", tick.UTC().Format(time.RFC3339Nano), "--skipped"}
 }
 
-// failedIn reports whether the latest run belongs to the tick, and failed, ran out of time or died.
-// Only failedAt can tell whether an item is the cause.
-func failedIn(s control.State, tick, now time.Time) bool {
-	r := LastRun(s)
-	switch outcome := singleton.Outcome(r.Outcome); {
-	case !r.Tick.Equal(tick):
+// failedInTick reports whether the latest run belongs to the tick, and failed, ran out of time or died.
+// Only mayHaveFailedAtItem can tell whether an item is the cause.
+func failedInTick(s control.State, tick, now time.Time) bool {
+	run := LastRun(s)
+	outcome := singleton.Outcome(run.Outcome)
+	switch {
+	case !run.Tick.Equal(tick):
 		return false
 	case s.Held():
 		return Holder(s, now) == phase.Dead

@@ -27,6 +27,7 @@ func Watched(j Job, stored history.Watched, lock control.State, now time.Time) h
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	w := stored
 	entry := j.Entry()
+	// Tracking restarts if one enabled schedule replaces another, but not if a trigger is turned off or on.
 	rescheduled := w.Rhythm != entry.Fingerprint() && w.Rhythm != overdue.Disabled && !entry.Disabled
 	switch {
 	case !tracksMissed(j):
@@ -35,15 +36,16 @@ func Watched(j Job, stored history.Watched, lock control.State, now time.Time) h
 	case w.Tracked.IsZero() || rescheduled:
 		w.Tracked = now
 	}
-	if w.Rhythm != entry.Fingerprint() {
+	if w.Rhythm != entry.Fingerprint() { // the schedule is new, edited, disabled or enabled
 		w.Rhythm = entry.Fingerprint()
 		w.Changed = now
 		w.Since = now
 		w.Rests = lock.Rests
 	}
-	if p := lock.Paused; p != nil && !lock.Rests && p.Until.After(w.Since) { // the pause expired
+	pauseExpired := lock.Paused != nil && !lock.Rests && lock.Paused.Until.After(w.Since)
+	if pauseExpired {
 		w.Rests = false
-		w.Since = p.Until
+		w.Since = lock.Paused.Until
 	}
 	if w.Rests != lock.Rests { // a pause has begun or ended
 		w.Rests = lock.Rests

@@ -66,8 +66,9 @@ func (r Report) Level() Level {
 	case r.turnedOff:
 		return Disabled
 	}
-	if list := r.Unfinished().Entries; len(list) > 0 && list[0].Level != Healthy {
-		return list[0].Level
+	worstFirst := r.Unfinished().Entries
+	if len(worstFirst) > 0 && worstFirst[0].Level != Healthy {
+		return worstFirst[0].Level
 	}
 	switch {
 	case r.HistoryUnread != nil:

@@ -34,7 +34,7 @@ func (l List) Empty() bool { return len(l.Entries) == 0 && !l.Incomplete }
 // All returns the entries, including those beyond [MaxEntries].
 func (l List) All() []Entry { return slices.Concat(l.Entries, l.omitted) }
 
-// Passed returns the list without its open entries.
+// Passed returns the entries that a later completed tick has left behind, which are those that are not Open.
 func (l List) Passed() List {
 	return bounded(slices.DeleteFunc(l.All(), func(e Entry) bool { return e.Open }), l.Incomplete)
 }
@@ -50,14 +50,15 @@ func (l List) Of(tick time.Time) List {
 	return bounded(entries, false)
 }
 
-// only reduces an entry to one of its ticks, if that tick has a separate remedy.
+// only reduces an entry of missed ticks or skipped items to one of its ticks, with a remedy for that tick. It
+// returns other entries unchanged, because their ticks cannot be rerun separately.
 func (e Entry) only(tick time.Time) Entry {
 	switch {
 	case e.Count <= 1:
 		return e
 	case e.Kind == KindMissed:
 		e.Missed = e.Missed.Only(tick)
-		tick = e.Missed.First
+		tick = e.Missed.First // the due time, which can differ from the delivered tick
 	case e.Kind == KindSkippedItems:
 		e.Items = itemsOf(e.Items, tick)
 	default:
@@ -103,8 +104,9 @@ func (r Report) Unfinished() List {
 	return list
 }
 
-// lacksCopy reports whether an observer monitors the job, but has not copied an entry from the lock item to
-// the ledger. Observers of earlier releases make no copies.
+// lacksCopy reports whether an entry is the lock item's gap or ignored error, and the ledger should have a copy of
+// it but has none. Observers of earlier releases make no copies, so earlier entries may be lost. No copy is
+// expected if no observer monitors the job, or if the copy would have expired.
 func (r Report) lacksCopy(e Entry) bool {
 	if r.watched.Rhythm == "" {
 		return false
@@ -113,19 +115,22 @@ func (r Report) lacksCopy(e Entry) bool {
 	case KindIgnoredError:
 		onLock := r.Lock.Ignored != nil && e.Includes(r.Lock.Ignored.Tick)
 		copied := slices.ContainsFunc(r.ledger.Ignored, func(stored storedError) bool { return stored.Tick == e.Last.UnixMilli() })
-		return onLock && !copied && r.at.Sub(e.At) < ignoredLifetime
+		recent := r.at.Sub(e.At) < ignoredLifetime
+		return onLock && !copied && recent
 	case KindGap:
 		gap, found := gapOf(r.Lock)
 		onLock := found && e.Last.Equal(gap.To)
 		copied := slices.ContainsFunc(r.ledger.Gaps, func(stored storedGap) bool { return stored.overlaps(gap) })
 		keptAsTicks := r.TracksMissed() && gap.To.Before(r.Lock.Tick) // see [ledger.recordGap]
-		return onLock && !copied && !keptAsTicks && r.at.Sub(gap.To) < MissedRetention
+		recent := r.at.Sub(gap.To) < MissedRetention
+		return onLock && !copied && !keptAsTicks && recent
 	default:
 		return false
 	}
 }
 
-// withCircumstances applies the rules that are the same for every kind of entry.
+// withCircumstances sets what does not depend on an entry's kind. It sets Closable, removes the remedy of a tick
+// that has run after all, and makes a remedy of a paused job require the end of the pause.
 func (r Report) withCircumstances(e Entry) Entry {
 	e.Closable = r.closable(e.Last)
 	if e.Open && e.Count == 1 && r.ranUnrecorded(e) {
@@ -149,19 +154,19 @@ func (r Report) ranUnrecorded(e Entry) bool {
 func shareRemedies(entries []Entry) {
 	for i, e := range entries {
 		for j, other := range entries {
-			otherWins := j < i || !e.does(other)
-			if j != i && other.does(e) && otherWins {
+			otherWins := j < i || !e.doesWorkOf(other) // if each does the other's work, the earlier entry wins
+			if j != i && other.doesWorkOf(e) && otherWins {
 				entries[i].Remedy = Remedy{}
 			}
 		}
 	}
 }
 
-// unfinishedEntry returns the entry for the job's current problem, unless another entry is open or has
-// its tick.
+// unfinishedEntry returns the entry for the tick that makes the job overdue or failing. It reports false if there
+// is no such tick, or if another entry already describes the problem, because it is open or includes the tick.
 func (r Report) unfinishedEntry(others []Entry) (_ Entry, found bool) {
 	at, tick := r.Onset(r.at)
-	runFailed := r.Failure != "" && r.Failure != r.job.Problem
+	runFailed := r.Failure != "" && r.Failure != r.job.Problem // invalid settings are not the failure of a run
 	if r.Overdue.IsZero() && !runFailed {
 		return Entry{}, false
 	}
@@ -184,15 +189,15 @@ func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	s := r.Lock
 	remedy := Remedy{First: tick, Last: tick}
 	switch {
-	case r.Waiting != nil, Continues(s, r.at):
+	case r.Waiting != nil, Continues(s, r.at): // the tick proceeds without an operator
 		return Remedy{}
 	case s.Chain != nil:
 		remedy.Action = ResumeTick
-	case tick.IsZero() || tick.After(s.Tick):
+	case tick.IsZero() || tick.After(s.Tick): // the tick is not completed
 		remedy.Action = RunTick
-	case retried(s, tick):
+	case retried(s, tick): // a retry of skipped items has failed
 		remedy.Action = RetrySkipped
-	default:
+	default: // a rerun of a completed tick has failed
 		remedy = forceTick(tick)
 	}
 	if r.Failure != "" {
@@ -203,6 +208,8 @@ func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	return remedy
 }
 
+// missedEntries returns an entry for each range of missed ticks. The remedy is a forced rerun, except for a single
+// newest tick that is still open, which needs only an ordinary run.
 func (r Report) missedEntries() (entries []Entry) {
 	for i, m := range r.missedRanges {
 		e := Entry{Kind: KindMissed, First: m.First, Last: m.Last, Count: m.Count, Open: m.passed.IsZero(), Level: Missed, Missed: m}
@@ -215,7 +222,7 @@ func (r Report) missedEntries() (entries []Entry) {
 		newest := i == len(r.missedRanges)-1
 		if e.Open && m.Count == 1 && newest {
 			e.Remedy.Action = RunTick
-			if tick := LastRun(r.Lock).Tick; m.Includes(tick) {
+			if tick := LastRun(r.Lock).Tick; m.Includes(tick) { // prefer the delivered tick to its due time
 				e.Remedy.First, e.Remedy.Last = tick, tick
 			}
 		}
@@ -224,13 +231,15 @@ func (r Report) missedEntries() (entries []Entry) {
 	return entries
 }
 
+// workLeftEntries returns an entry for each element of the lock item's Undone list. That list also stores the gaps
+// of earlier skips, which become entries of [KindGap].
 func (r Report) workLeftEntries() (entries []Entry) {
 	for _, u := range r.Lock.Undone {
 		e := workLeftEntry(u)
 		if u.Ticks > 1 {
 			e.First = r.firstDue(u.Since, u.Tick)
 		}
-		if u.Skipped && u.Cursor == "" { // a later skip has displaced this gap from its attribute
+		if u.Skipped && u.Cursor == "" { // a later skip has displaced this gap from State.Gap
 			e.Kind = KindGap
 			e.Count = 0
 			e.First = r.firstDue(u.Since, u.Tick)
@@ -240,6 +249,8 @@ func (r Report) workLeftEntries() (entries []Entry) {
 	return entries
 }
 
+// workLeftEntry returns the entry of a tick that completed without finishing its loop. The remedy is a forced rerun
+// of that tick, or of its whole interval if it has no cursor. Work that an operator skipped is only listed.
 func workLeftEntry(u control.Undone) Entry {
 	e := Entry{Kind: KindWorkLeft, First: u.Tick, Last: u.Tick, Count: u.Ticks, Since: u.Since, At: u.At, Level: Incomplete, Undone: u}
 	e.Remedy = forceTick(u.Tick, FixCause)
@@ -251,14 +262,14 @@ func workLeftEntry(u control.Undone) Entry {
 		e.Remedy.Action = ForceRange
 		e.Remedy.First = time.Time{}
 		if !u.Since.IsZero() {
-			e.Remedy.First = u.Since.Truncate(time.Second).Add(time.Second)
+			e.Remedy.First = u.Since.Truncate(time.Second).Add(time.Second) // the interval excludes Since
 		}
 	}
 	return e
 }
 
-// firstDue returns the first due time in (since, last]. It returns last if there is none, or if it
-// is unknown.
+// firstDue returns the first due time in (since, last]. It returns last if the schedule or since is unknown, or if
+// no due time precedes last by at least a minute.
 func (r Report) firstDue(since, last time.Time) time.Time {
 	if r.times == nil || !hasStart(since) {
 		return last

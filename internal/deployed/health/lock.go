@@ -26,13 +26,14 @@ func Lock(j Job, s control.State, now time.Time) control.State {
 	if s.Paused != nil && !s.Paused.Until.IsZero() {
 		s.Rests = now.Before(s.Paused.Until)
 	}
+	// Reclassify the held partitions by their heartbeats. Clone them, because the caller shares the slice.
 	s.Partitions = slices.Clone(s.Partitions)
 	for i, p := range s.Partitions {
 		switch {
 		case !p.State.Held(): // its status does not depend on a clock
 		case Holder(p.State, now) == phase.Live:
 			s.Partitions[i].Status = control.PartitionRunning
-		case p.State.Tick.Before(s.CursorTick):
+		case p.State.Tick.Before(s.CursorTick): // the holder is not live, and has not completed the tick
 			s.Partitions[i].Status = control.PartitionFailed
 		default:
 			s.Partitions[i].Status = control.PartitionDone
@@ -50,6 +51,7 @@ func Holder(s control.State, now time.Time) phase.Holder { return heartbeat(s).H
 
 // Expired reports whether the holder has sent no heartbeat for a whole lease.
 func Expired(s control.State, now time.Time) bool {
+	// A holder counts as dead after half a lease, so ask whether it was dead half a lease ago.
 	return Holder(s, now.Add(-s.Lease/2)) == phase.Dead
 }
 
@@ -62,9 +64,10 @@ func Failed(s control.State, now time.Time) bool {
 	if s.Held() {
 		return Holder(s, now) == phase.Dead
 	}
-	r := LastRun(s)
-	outcome := singleton.Outcome(r.Outcome)
-	return r.Tick.After(s.Tick) && (outcome.Err() || outcome == Released)
+	run := LastRun(s)
+	outcome := singleton.Outcome(run.Outcome)
+	unfinished := run.Tick.After(s.Tick)
+	return unfinished && (outcome.Err() || outcome == Released)
 }
 
 // Unit is the job's own lock or the lock of one partition.
@@ -88,8 +91,8 @@ func (u Unit) Stuck(now time.Time) bool {
 
 // units returns the job's own lock and the locks of its partitions.
 func units(s control.State, now time.Time) (own Unit, partitions []Unit) {
-	c := cmp.Or(s.Chain, &control.Chain{})
-	tick := phase.Tick{Unfinished: s.Chain != nil, Paused: s.Rests, Stopped: c.StoppedBy != "", Deadline: c.Deadline}
+	chain := cmp.Or(s.Chain, &control.Chain{})
+	tick := phase.Tick{Unfinished: s.Chain != nil, Paused: s.Rests, Stopped: chain.StoppedBy != "", Deadline: chain.Deadline}
 	for _, p := range s.Partitions {
 		completedButHeld := p.State.Held() && !p.State.Tick.Before(s.CursorTick)
 		progress := phase.Lock{
@@ -103,31 +106,43 @@ func units(s control.State, now time.Time) (own Unit, partitions []Unit) {
 		partitions = append(partitions, u)
 	}
 	excuseQueued(partitions, now)
-	progress := phase.Lock{Attempts: c.Attempts, PeriodAttempts: c.PeriodAttempts, NextAttempt: c.NextAttempt}
+	progress := phase.Lock{Attempts: chain.Attempts, PeriodAttempts: chain.PeriodAttempts, NextAttempt: chain.NextAttempt}
 	return newUnit(tick, s, progress, now), partitions
 }
 
-// newUnit returns the unit of a lock. The argument l has its attempts, and s has its holder.
-func newUnit(tick phase.Tick, s control.State, l phase.Lock, now time.Time) Unit {
-	l.Held = s.Held()
-	l.Renewed = s.Renewed
-	l.Lease = s.Lease
-	if waits(s, now) { // the handler works again, even if earlier attempts failed
-		l.Attempts = 0
+// newUnit returns the unit of a job's or a partition's lock. The caller fills in the attempts and the completion
+// in progress, and newUnit adds the holder from the lock.
+func newUnit(tick phase.Tick, lock control.State, progress phase.Lock, now time.Time) Unit {
+	current := progress
+	current.Held = lock.Held()
+	current.Renewed = lock.Renewed
+	current.Lease = lock.Lease
+	if waits(lock, now) { // a request to wait shows that the handler works, even if earlier attempts failed
+		current.Attempts = 0
 	}
-	u := Unit{State: s, Phase: phase.Of(tick, l, now), Attempts: l.Attempts, Failing: l.Failing(now), next: l.NextAttempt}
+	return Unit{
+		State:    lock,
+		Phase:    phase.Of(tick, current, now),
+		Attempts: current.Attempts,
+		Failing:  current.Failing(now),
+		next:     current.NextAttempt,
+		resumes:  readyAfterRun(tick, current, now),
+	}
+}
 
-	afterRun := l
-	afterRun.Held = false
-	u.resumes = phase.Of(tick, afterRun, later(now, l.NextAttempt)) == phase.Ready
-	return u
+// readyAfterRun reports whether the observer would invoke a lock again. The observer invokes only a Ready lock,
+// so this evaluates the phase as if any current run and the retry delay had both ended.
+func readyAfterRun(tick phase.Tick, lock phase.Lock, now time.Time) bool {
+	lock.Held = false
+	afterDelay := later(now, lock.NextAttempt)
+	return phase.Of(tick, lock, afterDelay) == phase.Ready
 }
 
 // throttleDelay is the longest time that Lambda waits before it retries a throttled event.
 const throttleDelay = 5 * time.Minute
 
-// excuseQueued clears Failing for partitions without a failed run while a partition is
-// running. The function can start, so their invocations are probably waiting for concurrency.
+// excuseQueued clears Failing for the partitions that have no failed run, if any partition is running or has just
+// succeeded. The function can then start, so their invocations are probably waiting for concurrency.
 func excuseQueued(partitions []Unit, now time.Time) {
 	provesStart := func(u Unit) bool {
 		justSucceeded := now.Sub(LastRun(u.State).Ended) < throttleDelay && !Failed(u.State, now)
@@ -169,10 +184,12 @@ func Worst(s control.State, now time.Time) Unit {
 		}
 		return 0
 	}
-	return slices.MaxFunc(awaited(s, now), func(a, b Unit) int { return cmp.Or(rank(a)-rank(b), a.Attempts-b.Attempts) })
+	byRankThenAttempts := func(a, b Unit) int { return cmp.Or(rank(a)-rank(b), a.Attempts-b.Attempts) }
+	return slices.MaxFunc(awaited(s, now), byRankThenAttempts)
 }
 
-// Phase returns the phase of a job as a whole, which is the phase of its most active lock.
+// Phase returns the phase of a job as a whole. It is Running if the job's own lock has a live holder. Otherwise it
+// is the phase of the most active awaited unit: Running, then Ready, then Delayed, or else that of the first unit.
 func Phase(s control.State, now time.Time) phase.Phase {
 	all := awaited(s, now)
 	if Holder(s, now) == phase.Live {
