@@ -163,13 +163,13 @@ func (r Report) failureSkipped() bool {
 // firstAttempted returns the tick to report for an overdue long job, usually its unfinished tick. Until
 // a run saves a cursor, however, each newer tick replaces that tick on the lock item. If the unfinished
 // tick is newer than the first attempt, the result is the uncompleted tick that was due at that attempt.
-func firstAttempted(j Job, s control.State) time.Time {
-	tick := s.Chain.Tick
-	firstAttempt := s.OverdueAt().Add(-j.Spec.FinishWithin)
-	mayBeReplaced := tick.After(firstAttempt) && !s.OverdueAt().IsZero()
+func firstAttempted(j Job, lock control.State) time.Time {
+	tick := lock.Chain.Tick
+	firstAttempt := lock.OverdueAt().Add(-j.Spec.FinishWithin)
+	mayBeReplaced := tick.After(firstAttempt) && !lock.OverdueAt().IsZero()
 	if watch, err := j.Entry().Watch(); err == nil && mayBeReplaced {
 		original := watch.Schedule.From(tick).Last(firstAttempt)
-		if original.After(s.Tick) {
+		if original.After(lock.Tick) {
 			return original
 		}
 	}
@@ -179,7 +179,7 @@ func firstAttempted(j Job, s control.State) time.Time {
 // missed returns the tick that makes the job overdue according to its schedule, and the newest
 // uncompleted tick that should have arrived. Each is zero if there is none.
 func missed(j Job, done time.Time, watched history.Watched, delivered, now time.Time) (late, undelivered time.Time) {
-	w, err := j.Entry().Watch()
+	watch, err := j.Entry().Watch()
 	if err != nil { // without a schedule, only the expected interval is known
 		every := j.Spec.ExpectedInterval
 		expectsRun := j.Spec.Schedule == "" && every > 0 && !done.IsZero()
@@ -188,16 +188,16 @@ func missed(j Job, done time.Time, watched history.Watched, delivered, now time.
 		}
 		return late, time.Time{}
 	}
-	w.Since = watched.Since
-	w.Done = done
+	watch.Since = watched.Since
+	watch.Done = done
 	ofCurrentSchedule := !delivered.Before(watched.Changed) // an earlier schedule had another phase
 	if j.NeedsDelivered() && ofCurrentSchedule {
-		w.Delivered = delivered
+		watch.Delivered = delivered
 	}
-	awaited := w.Awaited()
+	awaited := watch.Awaited()
 	withinDates := untilEnd(j, awaited).Equal(awaited)
-	if w.Overdue(now) && withinDates {
+	if watch.Overdue(now) && withinDates {
 		late = awaited
 	}
-	return late, w.Missed(now)
+	return late, watch.Missed(now)
 }

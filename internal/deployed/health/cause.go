@@ -20,25 +20,25 @@ const invalidPause = "its pause record is invalid"
 
 // failure says why a job that is not paused is failing, or returns "". A long job is judged by the
 // attempts of its unfinished tick, and any other job by its latest run.
-func failure(j Job, s control.State, now time.Time) string {
+func failure(j Job, lock control.State, now time.Time) string {
 	switch {
-	case s.Rests: // runs are prevented although the job has no valid pause
+	case lock.Rests: // runs are prevented although the job has no valid pause
 		return invalidPause
-	case s.Chain != nil:
-		if worst := Worst(s, now); worst.Failing {
+	case lock.Chain != nil:
+		if worst := Worst(lock, now); worst.Failing {
 			return worst.problem(now)
 		}
 		return ""
 	case j.Spec.FinishWithin > 0: // the observer does not retry a forced rerun or a run without a tick
 		return ""
-	case Expired(s, now.Add(-heartbeatGrace)):
-		return crashed(s)
+	case Expired(lock, now.Add(-heartbeatGrace)):
+		return crashed(lock)
 	}
-	return failedRun(s.Prev)
+	return failedRun(lock.Prev)
 }
 
-func crashed(s control.State) string {
-	return "a run crashed or timed out; its last heartbeat was at " + formatTime(s.Renewed)
+func crashed(lock control.State) string {
+	return "a run crashed or timed out; its last heartbeat was at " + formatTime(lock.Renewed)
 }
 
 // failedRun describes a run that failed, or returns "".
@@ -79,15 +79,15 @@ func (u Unit) problem(now time.Time) string {
 
 // lastFailure describes how the latest attempt of an unfinished tick crashed or failed. It returns "" if
 // the lock records no such attempt.
-func lastFailure(s control.State, now time.Time) string {
-	holderDied := Holder(s, now) == phase.Dead
+func lastFailure(lock control.State, now time.Time) string {
+	holderDied := Holder(lock, now) == phase.Dead
 	switch {
-	case holderDied && s.Run != nil && !s.Run.Tick.After(s.Tick):
+	case holderDied && lock.Run != nil && !lock.Run.Tick.After(lock.Tick):
 		return "" // the holder died during other work, and no attempt has taken over
 	case holderDied:
-		return crashed(s)
-	case s.Prev != nil && s.Prev.Tick.After(s.Tick):
-		return failedRun(s.Prev)
+		return crashed(lock)
+	case lock.Prev != nil && lock.Prev.Tick.After(lock.Tick):
+		return failedRun(lock.Prev)
 	}
 	return ""
 }
@@ -102,26 +102,26 @@ func (u Unit) endedAttempts() int {
 
 // cause says why the tick r.Overdue is not completed, from the state of the lock. It never returns "".
 func cause(r Report, now time.Time) string {
-	s := r.Lock
-	last := LastRun(s)
-	holder := Holder(s, now)
+	lock := r.Lock
+	last := LastRun(lock)
+	holder := Holder(lock, now)
 	idleSinceDue := holder == phase.Free && last.Started.Before(r.Overdue)
-	diedBeforeDue := holder == phase.Dead && s.Renewed.Before(r.Overdue)
+	diedBeforeDue := holder == phase.Dead && lock.Renewed.Before(r.Overdue)
 	switch {
-	case s.Rests: // runs are prevented although the job has no valid pause
+	case lock.Rests: // runs are prevented although the job has no valid pause
 		return invalidPause
-	case len(s.Faults) > 0:
-		return s.Faults[0]
-	case s.Chain != nil:
+	case len(lock.Faults) > 0:
+		return lock.Faults[0]
+	case lock.Chain != nil:
 		return unfinishedCause(r, now)
 	case idleSinceDue, diedBeforeDue:
 		return "no run has started since it was due: the tick was never delivered, or the function cannot start or cannot acquire its lock"
 	case holder == phase.Dead:
-		return crashed(s)
+		return crashed(lock)
 	case holder != phase.Free && r.Failure != "": // the holder is a later run, which may fail too
 		return r.Failure
 	case holder != phase.Free:
-		return "the lock is still held by " + cmp.Or(s.Holder, "a client without a label")
+		return "the lock is still held by " + cmp.Or(lock.Holder, "a client without a label")
 	}
 	if text := failedRun(&last); text != "" {
 		return text

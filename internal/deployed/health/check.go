@@ -94,21 +94,21 @@ func withRule(record string, rule bool) string {
 //
 // It reports whether a run that ended in the last minute has left recorded ticks behind. Events that
 // explain those ticks may still be in flight.
-func (l *ledger) settle(s control.State, w history.Watched, done, now time.Time) (awaitsEvent bool) {
-	if skipped, found := skippedPeriod(s); found {
-		l.add(l.dueInGap(skipped, s, w))
+func (l *ledger) settle(lock control.State, watched history.Watched, done, now time.Time) (awaitsEvent bool) {
+	if skipped, found := skippedPeriod(lock); found {
+		l.add(l.dueInGap(skipped, lock, watched))
 		l.waive(skipped, now)
 	}
 	// Remove the ticks that have completed after they were recorded as missed.
 	if i := l.ticks.find(done); i >= 0 && l.ticks[i].passed.IsZero() {
 		l.ticks = l.ticks.withoutDelivered(done)
 	}
-	if run := s.Prev; run != nil && rerunCompleted(s, run.Tick, time.Time{}) {
+	if run := lock.Prev; run != nil && rerunCompleted(lock, run.Tick, time.Time{}) {
 		l.ticks = l.ticks.withoutDelivered(run.Tick)
 	}
 	newlyPassed := func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) }
 	passesTicks := slices.ContainsFunc(l.ticks, newlyPassed)
 	l.pass(done, now)
-	justEnded := s.Prev != nil && now.Sub(s.Prev.Ended) < time.Minute
+	justEnded := lock.Prev != nil && now.Sub(lock.Prev.Ended) < time.Minute
 	return passesTicks && justEnded
 }

@@ -21,16 +21,16 @@ func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time
 	// Treat the schedule as enabled, and see whether the tick that it awaits was due before the end. That
 	// counts only if the observer still monitors the enabled schedule.
 	j.Disabled = false
-	w, err := j.Entry().Watch()
+	watch, err := j.Entry().Watch()
 	if err != nil || watched.Rhythm != j.Entry().Fingerprint() {
 		return false
 	}
-	w.Since = watched.Since
-	w.Done = lock.Tick
+	watch.Since = watched.Since
+	watch.Done = lock.Tick
 	if j.Tickless {
-		w.Done = LastRun(lock).Started
+		watch.Done = LastRun(lock).Started
 	}
-	awaited := w.Awaited()
+	awaited := watch.Awaited()
 	return !awaited.IsZero() && !awaited.After(j.Ends)
 }
 

@@ -39,7 +39,7 @@ func intervalQueries(from, to time.Time, noCompletedTick bool) []history.Query {
 
 // trackedSince returns when the observer began to track the job's current schedule. An earlier due time counts
 // as missed only if it has a recorded run.
-func trackedSince(w history.Watched) time.Time { return later(w.Tracked, w.Changed) }
+func trackedSince(watched history.Watched) time.Time { return later(watched.Tracked, watched.Changed) }
 
 // explain returns the interval's missed ticks with their causes, given its due times. It adds the other
 // ticks that were delivered, as under another schedule, and removes those that the history shows as completed.
@@ -186,13 +186,13 @@ func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickLis
 //
 // The usual delay is that of the tick v.since. A slipped tick is less than 30 seconds later than usual.
 func (v interval) onTime(tick time.Time) time.Time {
-	t := v.times
-	if !t.rule || t.every > 0 || v.since.IsZero() {
+	times := v.times
+	if !times.rule || times.every > 0 || v.since.IsZero() {
 		return tick
 	}
 	earlier := tick.Add(-time.Minute)
-	usualDelay := v.since.Sub(t.Last(v.since))
-	delayIfSlipped := tick.Sub(t.Last(earlier))
+	usualDelay := v.since.Sub(times.Last(v.since))
+	delayIfSlipped := tick.Sub(times.Last(earlier))
 	if delayIfSlipped < min(usualDelay+30*time.Second, lateRule) {
 		return earlier
 	}
@@ -215,14 +215,14 @@ func causeOf(outcome string) string {
 // pausedBetween returns the period from the earliest known start of a pause to the latest known end, which is
 // now if the job is still paused. It combines the monitoring state, the lock item and the history. A bound is
 // zero if none of them shows it.
-func pausedBetween(w history.Watched, records Records, now time.Time) (from, to time.Time) {
+func pausedBetween(watched history.Watched, records Records, now time.Time) (from, to time.Time) {
 	extendBackTo := func(at time.Time) {
 		if from.IsZero() || at.Before(from) {
 			from = at
 		}
 	}
-	to = pauseEnd(w)
-	if w.Rests { // the job was paused at the last check
+	to = pauseEnd(watched)
+	if watched.Rests { // the job was paused at the last check
 		to = now
 	}
 	if pause := records.Lock.Paused; pause != nil {
@@ -258,10 +258,10 @@ func pausedBetween(w history.Watched, records Records, now time.Time) (from, to 
 
 // pauseEnd returns when the latest pause under the current schedule ended. It returns zero if the job is still
 // paused, or has not been paused.
-func pauseEnd(w history.Watched) time.Time {
-	wasPaused := w.Since.After(w.Changed) // a schedule change sets both times, and a pause sets only Since
-	if w.Rests || !wasPaused {
+func pauseEnd(watched history.Watched) time.Time {
+	wasPaused := watched.Since.After(watched.Changed) // a schedule change sets both times, and a pause sets only Since
+	if watched.Rests || !wasPaused {
 		return time.Time{}
 	}
-	return w.Since
+	return watched.Since
 }

@@ -14,11 +14,11 @@ import (
 
 // Skipped returns the skipped items that a job and its partitions list, including those of an
 // unfinished tick.
-func Skipped(s control.State) []events.SkippedItem {
-	all := slices.Clone(s.Skipped)
-	for _, p := range s.Partitions {
+func Skipped(lock control.State) []events.SkippedItem {
+	all := slices.Clone(lock.Skipped)
+	for _, p := range lock.Partitions {
 		for _, item := range p.State.Skipped {
-			if item.Tick.Equal(s.CursorTick) && !slices.Contains(s.Skipped, item) {
+			if item.Tick.Equal(lock.CursorTick) && !slices.Contains(lock.Skipped, item) {
 				all = append(all, item)
 			}
 		}
@@ -38,23 +38,23 @@ type Skips struct {
 //
 // Only the items of completed ticks are settled, because a later attempt may still handle the others. The lock
 // item counts all items but lists only the newest, so New can exceed the length of Items.
-func NewSkips(s control.State, reported int, through time.Time) Skips {
-	settled := slices.DeleteFunc(slices.Clone(s.Skipped), func(item events.SkippedItem) bool { return item.Tick.After(s.Tick) })
-	unsettled := len(s.Skipped) - len(settled)
+func NewSkips(lock control.State, reported int, through time.Time) Skips {
+	settled := slices.DeleteFunc(slices.Clone(lock.Skipped), func(item events.SkippedItem) bool { return item.Tick.After(lock.Tick) })
+	unsettled := len(lock.Skipped) - len(settled)
 	if len(settled) == 0 && unsettled > 0 { // the unfinished tick may have skipped more items than are listed
 		return Skips{Total: reported}
 	}
-	if len(settled) > 0 && mayAddItems(s, settled[len(settled)-1].Tick) { // wait, and report them together
+	if len(settled) > 0 && mayAddItems(lock, settled[len(settled)-1].Tick) { // wait, and report them together
 		return Skips{Total: reported}
 	}
 	moveNewTicksLast(settled, through)
 
-	total := max(s.SkippedTotal-unsettled, 0)
+	total := max(lock.SkippedTotal-unsettled, 0)
 	if total < reported { // the lock item was replaced
 		reported = 0
 	}
 	unreported := total - reported
-	rerunDone := s.Rerun != nil && s.Rerun.Done && !s.Rerun.Tick.Before(through)
+	rerunDone := lock.Rerun != nil && lock.Rerun.Done && !lock.Rerun.Tick.Before(through)
 	if rerunDone && len(settled) == 0 && unreported <= events.MaxSkipped { // the rerun has handled every new item
 		return Skips{Total: total}
 	}
@@ -77,9 +77,9 @@ func moveNewTicksLast(items []events.SkippedItem, through time.Time) {
 }
 
 // mayAddItems reports whether a forced rerun or a run without a tick can still skip items of a tick.
-func mayAddItems(s control.State, tick time.Time) bool {
-	running := s.Run != nil && s.Run.Tick.Equal(tick)
-	rerunUnfinished := s.Rerun != nil && !s.Rerun.Done && s.Rerun.Tick.Equal(tick)
+func mayAddItems(lock control.State, tick time.Time) bool {
+	running := lock.Run != nil && lock.Run.Tick.Equal(tick)
+	rerunUnfinished := lock.Rerun != nil && !lock.Rerun.Done && lock.Rerun.Tick.Equal(tick)
 	return running || rerunUnfinished
 }
 
@@ -130,13 +130,13 @@ func FailedItems(s control.State, now time.Time) (items []Item) {
 // mayHaveFailedAtItem reports whether the item at a lock's cursor can be the cause of its latest failure: the
 // recorded error blames the item, or the error is unknown, as after a crash. The cursor alone proves nothing,
 // because a run can fail before it reaches the item, as in the list function.
-func mayHaveFailedAtItem(s control.State, key string, now time.Time) bool {
-	prev := s.Prev
-	retrying := s.Held() && prev != nil && prev.Err != "" && Holder(s, now) == phase.Live
+func mayHaveFailedAtItem(lock control.State, key string, now time.Time) bool {
+	prev := lock.Prev
+	retrying := lock.Held() && prev != nil && prev.Err != "" && Holder(lock, now) == phase.Live
 	if retrying {
 		return itemloop.Blames(prev.Err, key)
 	}
-	errorUnknown := s.Held() || prev == nil || prev.Ended.IsZero() || singleton.Outcome(prev.Outcome) == Released
+	errorUnknown := lock.Held() || prev == nil || prev.Ended.IsZero() || singleton.Outcome(prev.Outcome) == Released
 	return errorUnknown || itemloop.Blames(prev.Err, key)
 }
 
@@ -147,26 +147,26 @@ func RetryFlags(tick time.Time) []string {
 
 // failedInTick reports whether the latest run belongs to the tick, and failed, ran out of time or died.
 // Only mayHaveFailedAtItem can tell whether an item is the cause.
-func failedInTick(s control.State, tick, now time.Time) bool {
-	run := LastRun(s)
+func failedInTick(lock control.State, tick, now time.Time) bool {
+	run := LastRun(lock)
 	outcome := singleton.Outcome(run.Outcome)
 	switch {
 	case !run.Tick.Equal(tick):
 		return false
-	case s.Held():
-		return Holder(s, now) == phase.Dead
+	case lock.Held():
+		return Holder(lock, now) == phase.Dead
 	default:
 		return outcome.Err() || outcome == Released
 	}
 }
 
 // waits reports whether the handler of a job or partition has asked for a wait that has not ended.
-func waits(s control.State, now time.Time) bool { return !s.Held() && now.Before(s.WaitUntil) }
+func waits(lock control.State, now time.Time) bool { return !lock.Held() && now.Before(lock.WaitUntil) }
 
 // WaitUntil returns the earliest end of a wait that the handler has asked for, in the job or in a
 // partition. It returns zero if nothing waits.
-func WaitUntil(s control.State, now time.Time) (end time.Time) {
-	for _, u := range awaited(s, now) {
+func WaitUntil(lock control.State, now time.Time) (end time.Time) {
+	for _, u := range awaited(lock, now) {
 		earliest := end.IsZero() || u.State.WaitUntil.Before(end)
 		if waits(u.State, now) && earliest {
 			end = u.State.WaitUntil

@@ -186,23 +186,23 @@ func (r Report) unfinishedEntry(others []Entry) (_ Entry, found bool) {
 
 // unfinishedRemedy returns how to complete the tick that makes the job failing or overdue.
 func (r Report) unfinishedRemedy(tick time.Time) Remedy {
-	s := r.Lock
+	lock := r.Lock
 	remedy := Remedy{First: tick, Last: tick}
 	switch {
-	case r.Waiting != nil, Continues(s, r.at): // the tick proceeds without an operator
+	case r.Waiting != nil, Continues(lock, r.at): // the tick proceeds without an operator
 		return Remedy{}
-	case s.Chain != nil:
+	case lock.Chain != nil:
 		remedy.Action = ResumeTick
-	case tick.IsZero() || tick.After(s.Tick): // the tick is not completed
+	case tick.IsZero() || tick.After(lock.Tick): // the tick is not completed
 		remedy.Action = RunTick
-	case retried(s, tick): // a retry of skipped items has failed
+	case retried(lock, tick): // a retry of skipped items has failed
 		remedy.Action = RetrySkipped
 	default: // a rerun of a completed tick has failed
 		remedy = forceTick(tick)
 	}
 	if r.Failure != "" {
 		remedy.Needs = []Prerequisite{FixCause}
-	} else if r.job.Adopted() && s.Chain == nil {
+	} else if r.job.Adopted() && lock.Chain == nil {
 		remedy.Needs = []Prerequisite{CheckLog}
 	}
 	return remedy

@@ -18,55 +18,57 @@ const Released singleton.Outcome = "released"
 // Lock returns the job's lock state as of now. Package control evaluates pauses and heartbeats
 // with the local clock, which can differ from AWS's clock. Lock also drops the Chain of a job that
 // no longer sets FinishWithin, because the observer will not continue that tick.
-func Lock(j Job, s control.State, now time.Time) control.State {
+func Lock(j Job, lock control.State, now time.Time) control.State {
 	notLong := j.Origin != catalog.Table && j.Spec.FinishWithin == 0 // a table alone does not show the settings
-	if notLong && len(s.Partitions) == 0 {
-		s.Chain = nil
+	if notLong && len(lock.Partitions) == 0 {
+		lock.Chain = nil
 	}
-	if s.Paused != nil && !s.Paused.Until.IsZero() {
-		s.Rests = now.Before(s.Paused.Until)
+	if lock.Paused != nil && !lock.Paused.Until.IsZero() {
+		lock.Rests = now.Before(lock.Paused.Until)
 	}
 	// Reclassify the held partitions by their heartbeats. Clone them, because the caller shares the slice.
-	s.Partitions = slices.Clone(s.Partitions)
-	for i, p := range s.Partitions {
+	lock.Partitions = slices.Clone(lock.Partitions)
+	for i, p := range lock.Partitions {
 		switch {
 		case !p.State.Held(): // its status does not depend on a clock
 		case Holder(p.State, now) == phase.Live:
-			s.Partitions[i].Status = control.PartitionRunning
-		case p.State.Tick.Before(s.CursorTick): // the holder is not live, and has not completed the tick
-			s.Partitions[i].Status = control.PartitionFailed
+			lock.Partitions[i].Status = control.PartitionRunning
+		case p.State.Tick.Before(lock.CursorTick): // the holder is not live, and has not completed the tick
+			lock.Partitions[i].Status = control.PartitionFailed
 		default:
-			s.Partitions[i].Status = control.PartitionDone
+			lock.Partitions[i].Status = control.PartitionDone
 		}
 	}
-	return s
+	return lock
 }
 
-func heartbeat(s control.State) phase.Lock {
-	return phase.Lock{Held: s.Held(), Renewed: s.Renewed, Lease: s.Lease}
+func heartbeat(lock control.State) phase.Lock {
+	return phase.Lock{Held: lock.Held(), Renewed: lock.Renewed, Lease: lock.Lease}
 }
 
 // Holder classifies the holder of a job's or a partition's lock.
-func Holder(s control.State, now time.Time) phase.Holder { return heartbeat(s).Holder(now) }
+func Holder(lock control.State, now time.Time) phase.Holder { return heartbeat(lock).Holder(now) }
 
 // Expired reports whether the holder has sent no heartbeat for a whole lease.
-func Expired(s control.State, now time.Time) bool {
+func Expired(lock control.State, now time.Time) bool {
 	// A holder counts as dead after half a lease, so ask whether it was dead half a lease ago.
-	return Holder(s, now.Add(-s.Lease/2)) == phase.Dead
+	return Holder(lock, now.Add(-lock.Lease/2)) == phase.Dead
 }
 
 // LastRun returns the current run, or else the previous run. It is zero if no run is recorded.
-func LastRun(s control.State) control.Record { return *cmp.Or(s.Run, s.Prev, &control.Record{}) }
+func LastRun(lock control.State) control.Record {
+	return *cmp.Or(lock.Run, lock.Prev, &control.Record{})
+}
 
 // Failed reports whether the latest run of a job or partition died, or left its tick unfinished
 // with an error.
-func Failed(s control.State, now time.Time) bool {
-	if s.Held() {
-		return Holder(s, now) == phase.Dead
+func Failed(lock control.State, now time.Time) bool {
+	if lock.Held() {
+		return Holder(lock, now) == phase.Dead
 	}
-	run := LastRun(s)
+	run := LastRun(lock)
 	outcome := singleton.Outcome(run.Outcome)
-	unfinished := run.Tick.After(s.Tick)
+	unfinished := run.Tick.After(lock.Tick)
 	return unfinished && (outcome.Err() || outcome == Released)
 }
 
@@ -90,11 +92,11 @@ func (u Unit) Stuck(now time.Time) bool {
 }
 
 // units returns the job's own lock and the locks of its partitions.
-func units(s control.State, now time.Time) (own Unit, partitions []Unit) {
-	chain := cmp.Or(s.Chain, &control.Chain{})
-	tick := phase.Tick{Unfinished: s.Chain != nil, Paused: s.Rests, Stopped: chain.StoppedBy != "", Deadline: chain.Deadline}
-	for _, p := range s.Partitions {
-		completedButHeld := p.State.Held() && !p.State.Tick.Before(s.CursorTick)
+func units(lock control.State, now time.Time) (own Unit, partitions []Unit) {
+	chain := cmp.Or(lock.Chain, &control.Chain{})
+	tick := phase.Tick{Unfinished: lock.Chain != nil, Paused: lock.Rests, Stopped: chain.StoppedBy != "", Deadline: chain.Deadline}
+	for _, p := range lock.Partitions {
+		completedButHeld := p.State.Held() && !p.State.Tick.Before(lock.CursorTick)
 		progress := phase.Lock{
 			Completed:      p.Status == control.PartitionDone || completedButHeld,
 			Attempts:       p.Attempts,
@@ -107,7 +109,7 @@ func units(s control.State, now time.Time) (own Unit, partitions []Unit) {
 	}
 	excuseQueued(partitions, now)
 	progress := phase.Lock{Attempts: chain.Attempts, PeriodAttempts: chain.PeriodAttempts, NextAttempt: chain.NextAttempt}
-	return newUnit(tick, s, progress, now), partitions
+	return newUnit(tick, lock, progress, now), partitions
 }
 
 // newUnit returns the unit of a job's or a partition's lock. The caller fills in the attempts and the completion
@@ -163,8 +165,8 @@ func excuseQueued(partitions []Unit, now time.Time) {
 
 // awaited returns the units that the job is waiting for: its unfinished partitions, or else its
 // own lock.
-func awaited(s control.State, now time.Time) []Unit {
-	own, partitions := units(s, now)
+func awaited(lock control.State, now time.Time) []Unit {
+	own, partitions := units(lock, now)
 	unfinished := slices.DeleteFunc(partitions, func(u Unit) bool { return u.Phase == phase.Done })
 	if len(unfinished) > 0 {
 		return unfinished
@@ -174,7 +176,7 @@ func awaited(s control.State, now time.Time) []Unit {
 
 // Worst returns the unit that best explains why a tick is unfinished: a failing unit, or else one whose
 // latest run failed. Among equals, it returns the first with the most attempts.
-func Worst(s control.State, now time.Time) Unit {
+func Worst(lock control.State, now time.Time) Unit {
 	rank := func(u Unit) int {
 		switch {
 		case u.Failing:
@@ -185,14 +187,14 @@ func Worst(s control.State, now time.Time) Unit {
 		return 0
 	}
 	byRankThenAttempts := func(a, b Unit) int { return cmp.Or(rank(a)-rank(b), a.Attempts-b.Attempts) }
-	return slices.MaxFunc(awaited(s, now), byRankThenAttempts)
+	return slices.MaxFunc(awaited(lock, now), byRankThenAttempts)
 }
 
 // Phase returns the phase of a job as a whole. It is Running if the job's own lock has a live holder. Otherwise it
 // is the phase of the most active awaited unit: Running, then Ready, then Delayed, or else that of the first unit.
-func Phase(s control.State, now time.Time) phase.Phase {
-	all := awaited(s, now)
-	if Holder(s, now) == phase.Live {
+func Phase(lock control.State, now time.Time) phase.Phase {
+	all := awaited(lock, now)
+	if Holder(lock, now) == phase.Live {
 		return phase.Running
 	}
 	for _, p := range []phase.Phase{phase.Running, phase.Ready, phase.Delayed} {
@@ -205,20 +207,20 @@ func Phase(s control.State, now time.Time) phase.Phase {
 
 // Continues reports whether a job has an unfinished tick that proceeds without a new request:
 // a run is in progress, or the observer will start one.
-func Continues(s control.State, now time.Time) bool {
-	return s.Chain != nil && (Phase(s, now) == phase.Running || Resumes(s, now))
+func Continues(lock control.State, now time.Time) bool {
+	return lock.Chain != nil && (Phase(lock, now) == phase.Running || Resumes(lock, now))
 }
 
 // Resumes reports whether the observer will invoke the job again, after any run in progress and any
 // delay. Otherwise an unfinished tick needs another request for work.
-func Resumes(s control.State, now time.Time) bool {
-	return slices.ContainsFunc(awaited(s, now), func(u Unit) bool { return u.resumes })
+func Resumes(lock control.State, now time.Time) bool {
+	return slices.ContainsFunc(awaited(lock, now), func(u Unit) bool { return u.resumes })
 }
 
 // NextAttempt returns the earliest time at which the observer will retry the job or one of its
 // partitions. It returns now if a retry can start immediately, and zero if no retry is pending.
-func NextAttempt(s control.State, now time.Time) (next time.Time) {
-	for _, u := range awaited(s, now) {
+func NextAttempt(lock control.State, now time.Time) (next time.Time) {
+	for _, u := range awaited(lock, now) {
 		if !u.Stuck(now) || !u.resumes {
 			continue
 		}
