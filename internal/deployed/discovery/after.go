@@ -38,7 +38,8 @@ func (j Job) Related() []Job { return Jobs(j.Function.after.related) }
 
 var isFunctionName = regexp.MustCompile(`^[\w-]{1,64}$`).MatchString
 
-// withUpstream adds the direct and indirect upstream functions that a query with Names has omitted.
+// withUpstream returns the found functions, and the direct and indirect upstream functions that a query
+// with Names has omitted. It searches once for each level of dependencies.
 func withUpstream(ctx context.Context, cfg aws.Config, q Query, found []*Function) ([]*Function, error) {
 	all := slices.Clone(found)
 	if len(q.Names) == 0 {
@@ -74,11 +75,14 @@ func unaskedUpstream(functions []*Function, asked []string) (names []string) {
 	return names
 }
 
-// resolveAfter resolves and validates the After setting of each function.
+// resolveAfter resolves and validates the After setting of each function. If it is valid, the function
+// gets the result of [schedule.Graph.SharedCron]. An invalid setting becomes a problem of the function,
+// unless an unread schedule may be the cause.
 func resolveAfter(functions []*Function) {
 	jobs := Jobs(functions)
 	index := indexJobs(jobs)
 	inheritPartial(functions, index)
+	// The graph identifies each job by its Name instead of its lock, so that its errors name jobs.
 	specs := make([]job.Spec, len(jobs))
 	problems := make([]string, len(jobs))
 	var adopted []string
@@ -88,7 +92,7 @@ func resolveAfter(functions []*Function) {
 		}
 		specs[i] = j.Spec
 		specs[i].Name = j.Name
-		if j.Tickless() {
+		if j.Tickless() { // it completes no ticks that another job could follow
 			specs[i].Schedule = ""
 		}
 		if j.Function.hasAfter() {
@@ -123,15 +127,16 @@ func resolveAfter(functions []*Function) {
 // inheritPartial marks each function as partial if the trigger of a direct or indirect upstream job
 // may be among the unread schedules. That trigger determines the upstream job's lock.
 func inheritPartial(functions []*Function, jobs jobIndex) {
-	unknown := func(name string) bool {
+	mayBeUnread := func(name string) bool {
 		matches := jobs.matching(name)
 		triggerUnknown := len(matches) != 1 || matches[0].Trigger.ARN == ""
 		return Unread(functions, name) && triggerUnknown
 	}
+	// Repeat until the mark has reached the end of every chain of dependencies.
 	for changed := true; changed; {
 		changed = false
 		for _, f := range functions {
-			if !f.Partial && slices.ContainsFunc(f.upstream(), unknown) {
+			if !f.Partial && slices.ContainsFunc(f.upstream(), mayBeUnread) {
 				f.Partial = true
 				changed = true
 			}
@@ -180,7 +185,7 @@ func (f *Function) firstEnabled() (_ Trigger, found bool) {
 	return Trigger{}, false
 }
 
-// rejectAfter records only the first problem.
+// rejectAfter records a problem of the function's After setting, unless it already has one.
 func (f *Function) rejectAfter(problem string) {
 	if f.after.problem == "" {
 		f.after.problem = problem
@@ -188,11 +193,12 @@ func (f *Function) rejectAfter(problem string) {
 	}
 }
 
-// resolve sets f.after. It returns After with each job's Name, and any problem that
-// [schedule.CheckAfter] cannot detect.
+// resolve looks up the jobs in After, and stores their locks in f.after. It returns After with each
+// job's Name. A name that matches no job stays unchanged, for [schedule.CheckAfter] to report. A name
+// that matches several jobs also stays, and is returned as the problem.
 func (f *Function) resolve(functions []*Function, jobs jobIndex) (after, problem string) {
 	names := f.upstream()
-	locks := f.upstream()
+	locks := f.upstream() // a separate copy
 	for i, name := range names {
 		matches := jobs.matching(name)
 		if len(matches) == 1 {

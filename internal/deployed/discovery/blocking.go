@@ -19,36 +19,38 @@ const maxQuotedSpec = 200
 
 var variableName = regexp.MustCompile(`[A-Z][A-Z\d_]+`)
 
-// checkSettings records the errors in a function's variables, both in full and in the form that
-// [Job.Problem] may use.
+// checkSettings records errs, the errors in a function's variables, as problems. Their texts can quote
+// secret values, so it also sets f.badSpec and f.badVariables, which [Job.Problem] can safely use in
+// alerts.
 func (f *Function) checkSettings(variables map[string]string, load func(func(string) string) (trigger.Config, error), errs []error) {
-	// An error that arises without the other variables cannot quote them.
-	text := variables[describe.Spec]
+	// Load SOLOTICK_SPEC without the other variables, so that its error cannot quote them.
+	specText := variables[describe.Spec]
 	partitioned := variables[trigger.PartitionedVariable] == "true"
-	alone := map[string]string{describe.Spec: text, trigger.PartitionedVariable: strconv.FormatBool(partitioned)}
-	config, specErr := load(func(name string) string { return alone[name] })
-	if s := config.Settings; specErr == nil && s.After != "" && s.Schedule != "" { // only the observer reads this schedule
-		if _, err := schedule.Parse(s.Schedule, s.TimeZone); err != nil {
-			specErr = fmt.Errorf("invalid %s %q: %w", describe.Spec, text, err)
+	specOnly := map[string]string{describe.Spec: specText, trigger.PartitionedVariable: strconv.FormatBool(partitioned)}
+	config, specErr := load(func(name string) string { return specOnly[name] })
+	if settings := config.Settings; specErr == nil && settings.After != "" && settings.Schedule != "" { // only the observer reads this schedule
+		if _, err := schedule.Parse(settings.Schedule, settings.TimeZone); err != nil {
+			specErr = fmt.Errorf("invalid %s %q: %w", describe.Spec, specText, err)
 			errs = append(errs, specErr)
 		}
 	}
 	if specErr != nil {
 		f.badSpec = strings.ReplaceAll(specErr.Error(), "\n", "; ")
 	}
-	if len(text) > maxQuotedSpec {
-		f.badSpec = strings.Replace(f.badSpec, strconv.Quote(text), fmt.Sprintf("%.*q...", maxQuotedSpec, text), 1)
+	if len(specText) > maxQuotedSpec {
+		f.badSpec = strings.Replace(f.badSpec, strconv.Quote(specText), fmt.Sprintf("%.*q...", maxQuotedSpec, specText), 1)
 	}
 	for _, err := range errs {
 		f.reject("settings", err.Error())
 		if specErr != nil && err.Error() == specErr.Error() {
-			continue
+			continue // f.badSpec covers it
 		}
 		f.badVariables = append(f.badVariables, blamedVariable(err, variables))
 	}
 }
 
-// blamedVariable returns the first variable that the error names and that has a value.
+// blamedVariable returns the first variable that the error names and that has a value, or else a
+// generic phrase.
 func blamedVariable(err error, variables map[string]string) string {
 	for _, name := range variableName.FindAllString(err.Error(), -1) {
 		if variables[name] != "" {
@@ -60,31 +62,32 @@ func blamedVariable(err error, variables map[string]string) string {
 
 // lock is like [Function.Lock], but also reports whether [trigger.NameVariable] gives a valid name.
 // If it does not, no run can start, and the job is monitored under its default name.
-func (f *Function) lock(name string) (_ string, valid bool) {
+func (f *Function) lock(triggerName string) (_ string, valid bool) {
 	config := f.Config
-	lock := config.LockName(f.ARN+":"+f.Qualifier, name)
-	longest := job.Spec{Name: lock}
+	lock := config.LockName(f.ARN+":"+f.Qualifier, triggerName)
+	longestLock := job.Spec{Name: lock}
 	if config.Settings.Partitions > 0 {
-		longest.Name = job.PartitionLock(lock, 0)
+		longestLock.Name = job.PartitionLock(lock, 0)
 	}
-	if config.Name == "" || longest.Validate() == nil {
+	if config.Name == "" || longestLock.Validate() == nil {
 		return lock, true
 	}
 	config.Name = ""
-	return config.LockName(f.ARN+":"+f.Qualifier, name), false
+	return config.LockName(f.ARN+":"+f.Qualifier, triggerName), false
 }
 
-// settings returns the settings of the function's jobs. Of invalid settings, it keeps only those
-// that say what kind of job it is, because the other values can be out of any range.
+// settings returns the settings of the function's jobs. If they are invalid, it returns only After and
+// FinishWithin, which say what kind of job it is, because the other values can be out of any range. An
+// invalid SOLOTICK_SPEC returns no error, because f.badSpec already has it.
 func (f *Function) settings() (job.Spec, error) {
-	s := f.Config.Settings
-	kind := job.Spec{After: s.After, FinishWithin: min(max(s.FinishWithin, 0), job.MaxFinishWithin)}
+	configured := f.Config.Settings
+	kindOnly := job.Spec{After: configured.After, FinishWithin: min(max(configured.FinishWithin, 0), job.MaxFinishWithin)}
 	if f.badSpec != "" {
-		return kind, nil
+		return kindOnly, nil
 	}
 	spec, err := f.Config.SpecWithin("", f.Timeout, 0)
 	if err != nil {
-		return kind, err
+		return kindOnly, err
 	}
 	return spec, nil
 }
@@ -99,29 +102,30 @@ func (j Job) Problem() string {
 		// hide After.
 		return f.badSpec
 	}
-	all := []string{f.badSpec}
-	names := slices.Clone(f.badVariables)
+	parts := []string{f.badSpec}
+	invalidVariables := slices.Clone(f.badVariables)
 	if j.badName {
-		names = append(names, trigger.NameVariable)
+		invalidVariables = append(invalidVariables, trigger.NameVariable)
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	if len(names) > 0 {
-		all = append(all, fmt.Sprintf("invalid value of %s: see `%s`", strings.Join(names, " and "), f.Command("scan", f.Name)))
+	slices.Sort(invalidVariables)
+	invalidVariables = slices.Compact(invalidVariables)
+	if len(invalidVariables) > 0 {
+		parts = append(parts, fmt.Sprintf("invalid value of %s: see `%s`", strings.Join(invalidVariables, " and "), f.Command("scan", f.Name)))
 	}
 	if _, err := f.settings(); errors.As(err, new(*trigger.TimeoutError)) {
-		all = append(all, err.Error())
+		parts = append(parts, err.Error())
 	}
 	for _, p := range f.problems {
-		if !p.Warning && !p.mayRun && slices.Contains([]string{"after", "layer", "runtime"}, p.Code) {
-			all = append(all, p.Text)
+		preventsRuns := !p.Warning && !p.mayRun
+		if preventsRuns && slices.Contains([]string{"after", "layer", "runtime"}, p.Code) {
+			parts = append(parts, p.Text)
 		}
 	}
-	if len(names) > 0 || f.badSpec != "" {
-		all = append(all, j.stillRunning())
+	if len(invalidVariables) > 0 || f.badSpec != "" {
+		parts = append(parts, j.stillRunning())
 	}
-	all = append(all, j.triggerProblem())
-	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
+	parts = append(parts, j.triggerProblem())
+	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
 }
 
 // stillRunning describes the scheduled events that reach the handler although the settings are
@@ -132,8 +136,8 @@ func (j Job) stillRunning() string {
 		return ""
 	}
 	for _, t := range f.Triggers {
-		event, stuck := f.Config.Predict(t.Source)
-		runsUnlocked := !t.Disabled && event.Guarantee == trigger.Unlocked && !stuck
+		event, constantTime := f.Config.Predict(t.Source)
+		runsUnlocked := !t.Disabled && event.Guarantee == trigger.Unlocked && !constantTime
 		if j.Trigger.ARN == "" && runsUnlocked {
 			return "meanwhile, " + t.Name() + " runs the handler without the lock"
 		}
@@ -144,7 +148,8 @@ func (j Job) stillRunning() string {
 	return ""
 }
 
-// triggerProblem says why the function rejects the job's events, or returns "".
+// triggerProblem says why the function rejects the job's events, or returns "". A long job rejects an
+// input without a tick, and solotick.Start rejects an input that takes no lock.
 func (j Job) triggerProblem() string {
 	f := j.Function
 	if j.Tickless() && !j.Trigger.Disabled && f.badSpec == "" {

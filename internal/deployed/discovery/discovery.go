@@ -59,7 +59,8 @@ type Query struct {
 	Canary string
 }
 
-// reads reports whether the search reads the function or rule with this name.
+// reads reports whether the search reads the function or rule with this name. A query with Names reads
+// any name. Another query reads only the names of its canary, or of no canary if Canary is empty.
 func (q Query) reads(name string) bool {
 	return len(q.Names) > 0 || installation.CanaryOf(name) == q.Canary
 }
@@ -89,8 +90,8 @@ type finder struct {
 	mu        sync.Mutex
 	functions map[string]*Function // by ARN and any qualifier
 	next      Position
-	slow      string          // see [Result.Behind]
-	cut       map[string]bool // the listings that ran out of time, by IAM action
+	behind    string          // see [Result.Behind]
+	timedOut  map[string]bool // the listings that ran out of time, by IAM action
 	failures  []error
 }
 
@@ -104,7 +105,7 @@ func newFinder(ctx context.Context, cfg aws.Config, q Query, from Position) *fin
 		from:      from,
 		functions: map[string]*Function{},
 		next:      Position{},
-		cut:       map[string]bool{},
+		timedOut:  map[string]bool{},
 	}
 	f.Cache = cmp.Or(q.Cache, &Cache{})
 	f.deadline, _ = ctx.Deadline()
@@ -131,22 +132,25 @@ func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	return found, nil
 }
 
-// find makes one search, and fails unless all functions and rules were listed.
+// find makes one search without resolving After. It fails if a request fails, or if the listing of
+// functions or rules runs out of time. If only the listing of schedules does, the functions are
+// partial.
 func find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	f := newFinder(ctx, cfg, q, nil)
 	found, err := f.search(ctx)
 	firstFailure := cmp.Or(f.failures...)
-	err = cmp.Or(err, firstFailure, f.cutError(listFunctions), f.cutError(listRules), f.cutError(listTargets))
+	err = cmp.Or(err, firstFailure, f.timeoutError(listFunctions), f.timeoutError(listRules), f.timeoutError(listTargets))
 	if err != nil {
 		return nil, err
 	}
 	return found, nil
 }
 
-// search returns an error if a listing fails. If the request for one function fails, it adds the
-// error to f.failures and marks the function as partial.
+// search lists the functions, rules and schedules concurrently, and returns the selected functions with
+// their triggers, sorted by target. It returns an error if a listing fails. If the request for one
+// function fails, it adds the error to f.failures and marks the function as partial.
 func (f *finder) search(parent context.Context) ([]*Function, error) {
-	ctx, cancel := f.limit(parent)
+	ctx, cancel := f.requestContext(parent)
 	defer cancel()
 	var rules []Trigger
 	var summaries []schedulertypes.ScheduleSummary
@@ -159,12 +163,12 @@ func (f *finder) search(parent context.Context) ([]*Function, error) {
 	if err := cmp.Or(functionsErr, rulesErr, schedulesErr); err != nil {
 		return nil, err
 	}
-	f.Cache.keep(summaries)
+	f.Cache.keepUnchanged(summaries)
 	f.readTargets(ctx, rules, summaries)
 	found := slices.Collect(maps.Values(f.functions))
-	found = slices.DeleteFunc(found, func(fn *Function) bool { return !f.returns(fn) })
+	found = slices.DeleteFunc(found, func(fn *Function) bool { return !f.inResult(fn) })
 	for _, fn := range found {
-		fn.Partial = fn.Partial || f.triggersCut()
+		fn.Partial = fn.Partial || f.mayLackTriggers()
 	}
 	slices.SortFunc(found, func(a, b *Function) int { return cmp.Compare(a.Target(), b.Target()) })
 	return found, nil
@@ -173,15 +177,18 @@ func (f *finder) search(parent context.Context) ([]*Function, error) {
 // selects reports whether the search reads the triggers of a function, alias or version.
 func (f *finder) selects(fn *Function) bool { return fn.Adopted || fn.Incomplete || f.Candidates }
 
-// returns reports whether the search's result includes a function. An unadopted function is partial
-// if one of its aliases was not read and may be a job.
-func (f *finder) returns(fn *Function) bool {
+// inResult reports whether the search returns a function. It returns each adopted function, and each
+// partial function, because an unread alias may be a job. It returns any other selected function only
+// if it has a trigger or the query has Names.
+func (f *finder) inResult(fn *Function) bool {
 	scheduled := fn.Triggers != nil || fn.encrypted != nil
 	requested := f.selects(fn) && (scheduled || len(f.Names) > 0)
 	return fn.Adopted || fn.Partial || requested
 }
 
-// listFunctions fills f.functions with the functions in Names, or else with all functions.
+// listFunctions fills f.functions with the functions in Names, or else with all functions. If the
+// listing of all functions runs out of time, it keeps those that it has and returns nil; see
+// [finder.listingError].
 func (f *finder) listFunctions(ctx context.Context) error {
 	for _, name := range f.Names {
 		function, ok, err := f.readFunction(ctx, name, nil)
@@ -210,6 +217,8 @@ func (f *finder) listFunctions(ctx context.Context) error {
 	return nil
 }
 
+// readFunction reads a function, or its alias or version if qualifier is set. A missing function is not
+// an error.
 func (f *finder) readFunction(ctx context.Context, name string, qualifier *string) (_ *Function, exists bool, _ error) {
 	c, err := f.lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &name, Qualifier: qualifier})
 	if _, missing := errors.AsType[*types.ResourceNotFoundException](err); missing {

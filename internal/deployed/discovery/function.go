@@ -84,7 +84,8 @@ func (f *Function) Lock(name string) string {
 	return lock
 }
 
-// Verified reports whether the configuration proves that the wrapper sees every event.
+// Verified reports whether the configuration proves that the wrapper sees every event: the function is
+// adopted, and has no problem except the warning about a VPC.
 func (f *Function) Verified() bool {
 	return f.Adopted && !slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code != "vpc" })
 }
@@ -164,6 +165,8 @@ func splitARN(arn string) (function, qualifier string) {
 	return strings.Join(parts[:7], ":"), qualifier
 }
 
+// newFunction derives a function's settings and problems from its Lambda configuration. It has no
+// triggers yet.
 func newFunction(c types.FunctionConfiguration) *Function {
 	f := &Function{
 		Name: aws.ToString(c.FunctionName), Role: aws.ToString(c.Role), Runtime: string(c.Runtime),
@@ -187,7 +190,7 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 			f.Layer = *l.Arn
 		}
 	}
-	if env.Error != nil {
+	if env.Error != nil { // without the variables, only the layer suggests that the function is adopted
 		f.Adopted = f.Layer != ""
 		f.MayIgnoreWrapper = true
 		f.warn("environment", "cannot read its environment variables, so default settings are assumed: allow kms:Decrypt on its key")
@@ -229,6 +232,7 @@ func (f *Function) readSettings(variables map[string]string) {
 func (f *Function) classify(script, table string) {
 	wrapped := script == describe.WrapperPath
 	hasLayer := f.Layer != ""
+	// A function locks on its own if it names another table, or any table without wrapper and layer.
 	lacksWrapperAndLayer := !wrapped && !hasLayer
 	locksOnItsOwn := table != "" && (!isShared(table) || lacksWrapperAndLayer)
 	f.Managed = f.Config.Named() || locksOnItsOwn
@@ -300,9 +304,9 @@ func (f *Function) checkRuntime() {
 		return
 	}
 	f.MayIgnoreWrapper = true
-	manual := f.reject
+	rejectOrWarn := f.reject
 	if f.Adopted { // only warn, because the image or bootstrap may already start the wrapper
-		manual = f.warn
+		rejectOrWarn = f.warn
 	}
 	switch {
 	case f.Config.Native():
@@ -310,9 +314,9 @@ func (f *Function) checkRuntime() {
 	case f.Go:
 		f.warn("runtime", "its code must call "+wrapCall+", because "+describe.Spec+" has no name")
 	case f.Runtime == "":
-		manual("runtime", "a container image cannot use layers: "+adoptGo+"; in another language, the image must contain and start "+describe.WrapperPath)
+		rejectOrWarn("runtime", "a container image cannot use layers: "+adoptGo+"; in another language, the image must contain and start "+describe.WrapperPath)
 	case mayBeGo(f.Runtime):
-		manual("runtime", fmt.Sprintf("runtime %s ignores %s: %s; in another language, its bootstrap must start %s", f.Runtime, describe.WrapperVariable, adoptGo, describe.WrapperPath))
+		rejectOrWarn("runtime", fmt.Sprintf("runtime %s ignores %s: %s; in another language, its bootstrap must start %s", f.Runtime, describe.WrapperVariable, adoptGo, describe.WrapperPath))
 	default:
 		f.warn("runtime", fmt.Sprintf("runtime %s may ignore %s and run without the lock", f.Runtime, describe.WrapperVariable))
 	}
@@ -326,10 +330,12 @@ func usesLibrary(getenv func(string) string) bool {
 	if config, _ := trigger.LoadGo(getenv); config.Native() {
 		return trigger.MarksGo(getenv)
 	}
-	explicit := getenv(describe.Spec) != "" && isShared(getenv(trigger.TableVariable))
-	return getenv(describe.WrapperVariable) != describe.WrapperPath && (explicit || trigger.MarksGo(getenv))
+	hasSpecAndSharedTable := getenv(describe.Spec) != "" && isShared(getenv(trigger.TableVariable))
+	unwrapped := getenv(describe.WrapperVariable) != describe.WrapperPath
+	return unwrapped && (hasSpecAndSharedTable || trigger.MarksGo(getenv))
 }
 
+// isShared reports whether a table's name or ARN refers to the installation's lock table.
 func isShared(table string) bool {
 	return table == installation.Name || strings.HasSuffix(table, ":table/"+installation.Name)
 }
@@ -341,8 +347,8 @@ func mayBeGo(runtime string) bool {
 
 // startsWrapper reports whether a runtime is known to support wrapper scripts.
 func startsWrapper(runtime string) bool {
-	older := []string{"nodejs4.3", "nodejs6.10", "nodejs8.10", "python2.7", "python3.6", "python3.7", "java8", "ruby2.5"}
+	unsupported := []string{"nodejs4.3", "nodejs6.10", "nodejs8.10", "python2.7", "python3.6", "python3.7", "java8", "ruby2.5"}
 	languages := []string{"nodejs", "python", "java", "dotnet", "ruby"}
 	versionAt := strings.IndexAny(runtime, "0123456789")
-	return versionAt > 0 && slices.Contains(languages, runtime[:versionAt]) && !slices.Contains(older, runtime)
+	return versionAt > 0 && slices.Contains(languages, runtime[:versionAt]) && !slices.Contains(unsupported, runtime)
 }

@@ -40,7 +40,9 @@ type Job struct {
 	badName   bool     // see [Function.lock]
 }
 
-// Jobs returns the jobs of the adopted functions, sorted by name.
+// Jobs returns the jobs of the adopted functions, sorted by name. A function gets one job for each lock
+// that its triggers take. If they take none, or if the function has After, it gets one job without a
+// trigger.
 func Jobs(functions []*Function) []Job {
 	set := jobSet{index: map[string]int{}, count: map[string]int{}, locks: map[string][]string{}}
 	for _, f := range functions {
@@ -69,7 +71,8 @@ type jobSet struct {
 	locks map[string][]string // the locks that a trigger takes, by its [Function.jobName]
 }
 
-// add adds a job, or merges it with the job that has the same lock.
+// add adds a job, or merges it with the job that has the same lock; see [Job.replaces]. Either way, the
+// name of j's trigger becomes another name of the resulting job.
 func (s *jobSet) add(j Job) {
 	lock := j.Spec.Name
 	i, shared := s.index[lock]
@@ -82,21 +85,24 @@ func (s *jobSet) add(j Job) {
 		j.byTrigger = s.jobs[i].byTrigger
 		s.jobs[i] = j
 	}
-	name := j.Function.jobName(j.Trigger)
-	if j.Trigger.ARN != "" && !slices.Contains(s.locks[name], lock) {
-		s.locks[name] = append(s.locks[name], lock)
-		s.jobs[i].byTrigger = append(s.jobs[i].byTrigger, name)
+	triggerName := j.Function.jobName(j.Trigger)
+	if j.Trigger.ARN != "" && !slices.Contains(s.locks[triggerName], lock) {
+		s.locks[triggerName] = append(s.locks[triggerName], lock)
+		s.jobs[i].byTrigger = append(s.jobs[i].byTrigger, triggerName)
 	}
 }
 
-// replaces reports whether j represents a shared lock instead of an earlier job; see [Job.Trigger].
+// replaces reports whether j represents a shared lock instead of an earlier job. It does if the earlier
+// trigger is disabled, or if only j has ticks and its trigger is enabled; see [Job.Trigger].
 func (j Job) replaces(earlier Job) bool {
 	followsDisabled := earlier.Trigger.Disabled && j.Trigger.ARN != ""
 	addsTicks := earlier.Tickless() && !j.Tickless() && !j.Trigger.Disabled
 	return followsDisabled || addsTicks
 }
 
-// shortenNames replaces each job's full name with a shorter one, if that selects only this job.
+// shortenNames replaces each job's full name with a shorter one that selects only this job. A
+// function's only job gets the function's name. A trigger's only job gets the trigger's name instead of
+// an input hash.
 func (s *jobSet) shortenNames() {
 	for i := range s.jobs {
 		j := &s.jobs[i]
@@ -148,7 +154,8 @@ func (f *Function) jobName(t Trigger) string {
 	return f.Name + f.suffix(f.Lock("")) + "#" + t.Name()
 }
 
-// fullName returns a name that selects only this job.
+// fullName returns a name that selects only this job: the function's name and the lock's suffix. A lock
+// without a suffix gets "#tick", because the function's name alone matches all its jobs.
 func (j Job) fullName() string {
 	return j.Function.Name + cmp.Or(j.Function.suffix(j.Spec.Name), "#tick")
 }
@@ -181,15 +188,15 @@ func (j Job) Unverified(lock control.State) string {
 }
 
 // Bypassing explains a job that [Jobs] no longer returns, given its last Name and its lock. It
-// returns the job's trigger if that trigger still invokes the function, but without a lock.
+// inResult the job's trigger if that trigger still invokes the function, but without a lock.
 func Bypassing(functions []*Function, name, lock string) (Trigger, bool) {
 	for _, f := range functions {
 		for _, t := range f.Triggers {
 			if f.Name != FunctionName(name) || t.Disabled || f.Config.Native() { // solotick.Start rejects such an event
 				continue
 			}
-			if now, _ := f.Config.Predict(t.Source); f.Adopted && now.Guarantee != trigger.Unlocked {
-				continue
+			if event, _ := f.Config.Predict(t.Source); f.Adopted && event.Guarantee != trigger.Unlocked {
+				continue // the trigger still takes a lock
 			}
 			if name == f.Name || name == f.jobName(t) || f.wouldLock(t, lock) {
 				return t, true

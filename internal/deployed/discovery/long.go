@@ -4,14 +4,15 @@ import (
 	"github.com/solotick/solotick/internal/deployed/trigger"
 )
 
-// continuationProblem explains why the observer could not continue a run that t starts. Unlike the
-// function's own error, it does not quote the input, which can be secret.
+// continuationProblem explains why the observer could not continue a run that t starts, and reports
+// whether there is such a problem. Unlike the function's own error, it does not quote the input, which
+// can be secret.
 func (f *Function) continuationProblem(t Trigger) (string, bool) {
 	err := f.Config.CheckSource(t.Source)
 	if err == nil {
 		return "", false
 	}
-	if event, _ := f.Config.Predict(t.Source); event.Guarantee == trigger.OncePerTick {
+	if event, _ := f.Config.Predict(t.Source); event.Guarantee == trigger.OncePerTick { // the input has a tick, so the error has another cause
 		return t.Name() + ": " + err.Error(), true
 	}
 	change := `use an input transformer that sets "tick" to $.time`

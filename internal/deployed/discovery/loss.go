@@ -55,6 +55,7 @@ func Loss(functions []*Function, name, triggerName string) (reason string, bypas
 		if unreadable || slices.ContainsFunc(f.Triggers, takesLock) {
 			return "", false
 		}
+		// Continue, because another alias or version of the function can give a different result.
 		reason = cmp.Or(triggerName, "its trigger") + " was deleted or no longer starts the job, so no new tick starts"
 	}
 	return reason, false

@@ -23,7 +23,7 @@ type Other struct {
 // partial if a schedule cannot be decrypted, or is skipped under the limits of Find.
 func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bool, _ error) {
 	f := newFinder(ctx, cfg, Query{}, nil)
-	ctx, cancel := f.limit(ctx)
+	ctx, cancel := f.requestContext(ctx)
 	defer cancel()
 	triggers, err := f.listRules(ctx)
 	if err != nil {
@@ -33,19 +33,19 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 	if err != nil {
 		return nil, false, err
 	}
-	f.Cache.keep(summaries)
+	f.Cache.keepUnchanged(summaries)
 	byTarget := map[string][]types.ScheduleSummary{}
-	for _, s := range summaries {
-		if !isLocalFunction(targetOf(s), aws.ToString(s.Arn)) {
-			byTarget[targetOf(s)] = append(byTarget[targetOf(s)], s)
+	for _, summary := range summaries {
+		if !isLocalFunction(targetOf(summary), aws.ToString(summary.Arn)) {
+			byTarget[targetOf(summary)] = append(byTarget[targetOf(summary)], summary)
 		}
 	}
 	hasFailed := func() bool { return len(f.failures) > 0 }
 	unread := rotate(ctx, f, "", byTarget, hasFailed, func(all []types.ScheduleSummary) {
-		read, complete := f.readSchedules(ctx, "", all)
+		schedules, complete := f.readSchedules(ctx, "", all)
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		triggers = append(triggers, read...)
+		triggers = append(triggers, schedules...)
 		partial = partial || !complete
 	})
 	if len(f.failures) > 0 {
@@ -59,7 +59,7 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 		}
 	}
 	slices.SortStableFunc(others, func(a, b Other) int { return cmp.Compare(a.Name, b.Name) })
-	return others, partial || len(unread) > 0 || f.triggersCut(), nil
+	return others, partial || len(unread) > 0 || f.mayLackTriggers(), nil
 }
 
 // isLocalFunction reports whether target is a function in the account and Region of source.

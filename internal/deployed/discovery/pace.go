@@ -48,7 +48,8 @@ func paced(cfg aws.Config, rate int) aws.Config {
 		return h.HandleInitialize(ctx, in)
 	})
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(s *middleware.Stack) error { return s.Initialize.Add(pace, middleware.Before) })
-	// Retries have a fixed delay, so new operations could use up the quota before each of them.
+	// New operations could use up the quota before each retry of a throttled one. After starvedAttempts,
+	// the retry therefore waits for maxBackoff, and no new operation gets a start time before it.
 	backoff := retry.BackoffDelayerFunc(func(attempt int, err error) (time.Duration, error) {
 		throttled := retry.IsErrorThrottles(retry.DefaultThrottles).IsErrorThrottle(err).Bool()
 		if attempt < starvedAttempts || !throttled {
@@ -56,8 +57,8 @@ func paced(cfg aws.Config, rate int) aws.Config {
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if after := time.Now().Add(maxBackoff + interval); after.After(next) {
-			next = after
+		if afterRetry := time.Now().Add(maxBackoff + interval); afterRetry.After(next) {
+			next = afterRetry
 		}
 		return maxBackoff, nil
 	})

@@ -23,6 +23,7 @@ type Problem struct {
 // UntilLocked reports whether the problem is a doubt that ends when a run acquires the lock.
 func (p Problem) UntilLocked() bool { return p.untilLocked }
 
+// reject records a problem that the user must fix. Use warn if the function may work anyway.
 func (f *Function) reject(code, text string) {
 	f.problems = append(f.problems, Problem{Code: code, Text: text})
 }
@@ -53,11 +54,11 @@ func (f *Function) Problems() []Problem {
 
 // triggerProblems returns the problems of one trigger's input, lock and schedule.
 func (f *Function) triggerProblems(t Trigger) (all []Problem) {
-	event, stuck := f.Config.Predict(t.Source)
+	event, constantTime := f.Config.Predict(t.Source)
 	if text, found := f.continuationProblem(t); found {
 		all = append(all, Problem{Code: "input", Text: text, Warning: t.Disabled})
 	} else if event.Guarantee == trigger.Unlocked {
-		all = append(all, f.unlockedInput(t, stuck))
+		all = append(all, f.unlockedInput(t, constantTime))
 	}
 	if _, valid := f.lock(event.Trigger); !valid && !slices.Contains(f.badVariables, trigger.NameVariable) {
 		text := fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)
@@ -74,14 +75,14 @@ func (f *Function) triggerProblems(t Trigger) (all []Problem) {
 	return all
 }
 
-// unlockedInput describes a trigger whose input takes no lock, or has a constant time if stuck is set.
-// It is only a warning if the trigger is disabled, or if unreadable variables may declare the input.
-func (f *Function) unlockedInput(t Trigger, stuck bool) Problem {
+// unlockedInput describes a trigger whose input takes no lock, or has a constant time. It is only a
+// warning if the trigger is disabled, or if unreadable variables may declare the input.
+func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 	risk := "bypasses the lock, even during a pause"
 	if f.Config.Native() {
 		risk = "is rejected by solotick.Start"
 	}
-	if stuck {
+	if constantTime {
 		risk = "has a constant time, so it runs only once"
 	}
 	text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)

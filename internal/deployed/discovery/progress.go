@@ -76,7 +76,7 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 	if err != nil {
 		return Result{Next: from}, err
 	}
-	if f.cut[listFunctions] { // a function's upstream job may not be listed
+	if f.timedOut[listFunctions] { // a function's upstream job may not be listed
 		for _, fn := range found {
 			fn.Partial = fn.Partial || fn.hasAfter()
 		}
@@ -84,38 +84,41 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 	if slices.ContainsFunc(found, (*Function).hasAfter) {
 		resolveAfter(found)
 	}
-	r := Result{Functions: found, Next: f.next, Behind: f.slow, listed: len(f.cut) == 0, partial: map[string]bool{}}
+	result := Result{Functions: found, Next: f.next, Behind: f.behind, listed: len(f.timedOut) == 0, partial: map[string]bool{}}
 	for _, fn := range found {
-		if fn.Partial && !r.partial[fn.Name] {
-			r.partial[fn.Name] = true
-			r.Pending++
+		// Count a function once, even if several of its aliases are partial.
+		if fn.Partial && !result.partial[fn.Name] {
+			result.partial[fn.Name] = true
+			result.Pending++
 		}
 	}
-	if len(f.cut) > 0 {
-		actions := slices.Sorted(maps.Keys(f.cut))
-		r.Behind = actions[0] + " did not finish in time"
+	if len(f.timedOut) > 0 {
+		actions := slices.Sorted(maps.Keys(f.timedOut))
+		result.Behind = actions[0] + " did not finish in time"
 	}
-	return r, cmp.Or(f.failures...)
+	return result, cmp.Or(f.failures...)
 }
 
-// past reports whether the search has used a percentage of its time.
-func (f *finder) past(percent int) bool {
-	return !f.deadline.IsZero() && !time.Now().Before(f.at(percent))
+// hasUsed reports whether the search has used a percentage of its time.
+func (f *finder) hasUsed(percent int) bool {
+	return !f.deadline.IsZero() && !time.Now().Before(f.timeAt(percent))
 }
 
-// at returns when the search will have used a percentage of its time. The search must have a deadline.
-func (f *finder) at(percent int) time.Time {
+// timeAt returns when the search will have used a percentage of its time. The search must have a deadline.
+func (f *finder) timeAt(percent int) time.Time {
 	return f.began.Add(f.deadline.Sub(f.began) / 100 * time.Duration(percent))
 }
 
-// limit returns the context for the search's requests.
-func (f *finder) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+// requestContext returns the context for the search's requests. It is canceled with [errOutOfTime]
+// shortly before the deadline, so that the search can still return a result.
+func (f *finder) requestContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	if f.deadline.IsZero() {
 		return context.WithCancel(ctx)
 	}
-	return context.WithDeadlineCause(ctx, f.at(requestsShare), errOutOfTime)
+	return context.WithDeadlineCause(ctx, f.timeAt(requestsShare), errOutOfTime)
 }
 
+// outOfTime reports whether the search has canceled its own requests; see [finder.requestContext].
 func outOfTime(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errOutOfTime) }
 
 // listingError returns the error of a failed listing. If the listing only ran out of time, it
@@ -126,25 +129,27 @@ func (f *finder) listingError(ctx context.Context, action string, err error) err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.cut[action] = true
+	f.timedOut[action] = true
 	return nil
 }
 
-// cutError returns an error if a listing ran out of time.
-func (f *finder) cutError(action string) error {
-	if f.cut[action] {
+// timeoutError returns an error if a listing ran out of time.
+func (f *finder) timeoutError(action string) error {
+	if f.timedOut[action] {
 		return &RequestError{Action: action, Err: fmt.Errorf("%w: %w", errOutOfTime, context.DeadlineExceeded)}
 	}
 	return nil
 }
 
-// triggersCut reports whether any function may have a trigger that was not listed.
-func (f *finder) triggersCut() bool {
-	return f.cut[listRules] || f.cut[listTargets] || f.cut[listSchedules]
+// mayLackTriggers reports whether a listing of triggers ran out of time, so that any function may have
+// an unknown trigger.
+func (f *finder) mayLackTriggers() bool {
+	return f.timedOut[listRules] || f.timedOut[listTargets] || f.timedOut[listSchedules]
 }
 
-// fail records the error of a request for one function, unless err is nil or the search ran out of time.
-func (f *finder) fail(ctx context.Context, err error) {
+// recordFailure records the error of a request for one function, unless err is nil or the search ran
+// out of time.
+func (f *finder) recordFailure(ctx context.Context, err error) {
 	if err != nil && !outOfTime(ctx) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -152,16 +157,40 @@ func (f *finder) fail(ctx context.Context, err error) {
 	}
 }
 
-// rotate reads the items concurrently in the order of their keys. It starts at the list's position
-// and wraps around. If ctx is canceled or stop returns true, rotate records the new position and
-// returns the unread items. It calls stop with f.mu held. A list without a name has no position.
+// rotate calls read concurrently for the items, in the order of their keys. It starts at the key where
+// the last search stopped in the named list, and wraps around. Repeated searches thus reach every item.
+//
+// It stops early if ctx is canceled or stop returns true, and returns the unread items. It calls stop
+// with f.mu held. It stores the key for the next search in f.next, unless the list's name is empty.
 func rotate[T any](ctx context.Context, f *finder, list string, items map[string]T, stop func() bool, read func(T)) (unread []T) {
 	keys := slices.Sorted(maps.Keys(items))
 	start, _ := slices.BinarySearch(keys, f.from[list])
 	keys = slices.Concat(keys[start:], keys[:start])
-	started := 0
-	finished := make([]bool, len(keys))
-	take := func() (i int, ok bool) {
+	started, finished := f.readConcurrently(ctx, keys, stop, func(key string) { read(items[key]) })
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for i, key := range keys {
+		if !finished[i] {
+			unread = append(unread, items[key])
+		}
+	}
+	// The next search starts at the first unfinished item after the first batch. That batch had all
+	// the time, so starting with it again would block the rest of the list.
+	firstBatch := min(started, readers)
+	if i := slices.Index(finished[firstBatch:], false); i >= 0 && list != "" {
+		f.next[list] = keys[firstBatch+i]
+	}
+	return unread
+}
+
+// readConcurrently calls read for the keys in order, with up to [readers] calls in flight. It starts no
+// more calls after ctx is canceled or stop returns true. It calls stop with f.mu held.
+//
+// It returns the number of calls, and for each key whether its call returned before ctx was canceled.
+func (f *finder) readConcurrently(ctx context.Context, keys []string, stop func() bool, read func(key string)) (started int, finished []bool) {
+	finished = make([]bool, len(keys))
+	takeNext := func() (i int, ok bool) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if started == len(keys) || ctx.Err() != nil || stop() {
@@ -173,25 +202,12 @@ func rotate[T any](ctx context.Context, f *finder, list string, items map[string
 	var workers sync.WaitGroup
 	for range min(len(keys), readers) {
 		workers.Go(func() {
-			for i, ok := take(); ok; i, ok = take() {
-				read(items[keys[i]])
+			for i, ok := takeNext(); ok; i, ok = takeNext() {
+				read(keys[i])
 				finished[i] = ctx.Err() == nil
 			}
 		})
 	}
 	workers.Wait()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for i, key := range keys {
-		if !finished[i] {
-			unread = append(unread, items[key])
-		}
-	}
-	// The next search starts at the first unfinished item after those that the workers began with. Those
-	// had all the time, so starting with them again would block the rest of the list.
-	initial := min(started, readers)
-	if i := slices.Index(finished[initial:], false); i >= 0 && list != "" {
-		f.next[list] = keys[initial+i]
-	}
-	return unread
+	return started, finished
 }

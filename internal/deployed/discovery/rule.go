@@ -17,6 +17,9 @@ import (
 // listRules reads every scheduled rule on the default event bus, the only bus that can have
 // them. It does not use ListRuleNamesByTarget, which would miss rules that target a function's
 // alias.
+//
+// It returns one trigger for each target, sorted by ARN. If the search runs out of time, it returns
+// the triggers that it has read and a nil error; see [finder.listingError].
 func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	rules := map[string]types.Rule{}
 	in := &eventbridge.ListRulesInput{Limit: aws.Int32(pageSize)}
@@ -45,7 +48,7 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 		all = append(all, triggers...)
 		failed = cmp.Or(failed, err)
 	})
-	if len(unread) > 0 && failed == nil {
+	if len(unread) > 0 && failed == nil { // only a cancellation can have stopped the reads
 		failed = f.listingError(ctx, listTargets, ctx.Err())
 	}
 	slices.SortStableFunc(all, func(a, b Trigger) int { return cmp.Compare(a.ARN, b.ARN) })
@@ -64,18 +67,18 @@ func (f *finder) readRule(ctx context.Context, rule types.Rule) (all []Trigger, 
 			return nil, f.listingError(ctx, listTargets, err)
 		}
 		for _, target := range page.Targets {
-			s := trigger.Source{ARN: aws.ToString(rule.Arn), Input: aws.ToString(target.Input)}
-			if path := aws.ToString(target.InputPath); path != "" {
-				s.Input = "<path>"
-				s.Paths = map[string]string{"path": path}
+			source := trigger.Source{ARN: aws.ToString(rule.Arn), Input: aws.ToString(target.Input)}
+			if path := aws.ToString(target.InputPath); path != "" { // equivalent to a transformer with one path
+				source.Input = "<path>"
+				source.Paths = map[string]string{"path": path}
 			}
-			if t := target.InputTransformer; t != nil {
-				s.Input = aws.ToString(t.InputTemplate)
-				s.Paths = map[string]string{}
-				maps.Copy(s.Paths, t.InputPathsMap)
+			if transformer := target.InputTransformer; transformer != nil {
+				source.Input = aws.ToString(transformer.InputTemplate)
+				source.Paths = map[string]string{}
+				maps.Copy(source.Paths, transformer.InputPathsMap)
 			}
 			all = append(all, Trigger{
-				Source:   s,
+				Source:   source,
 				Schedule: *rule.ScheduleExpression,
 				Disabled: rule.State == types.RuleStateDisabled,
 				target:   aws.ToString(target.Arn),

@@ -44,9 +44,9 @@ type cachedSchedule struct {
 	recurring *scheduler.GetScheduleOutput // nil for a one-time schedule
 }
 
-// keep forgets each schedule that the listing does not show as unchanged. The listing includes the
-// state, so a search has seen whether a cached schedule is enabled.
-func (c *Cache) keep(listed []types.ScheduleSummary) {
+// keepUnchanged forgets each schedule that the listing does not show as unchanged. The listing includes
+// the state, so a search has seen whether a cached schedule is enabled.
+func (c *Cache) keepUnchanged(listed []types.ScheduleSummary) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept := map[string]cachedSchedule{}
@@ -73,10 +73,13 @@ func (c *Cache) put(arn string, s cachedSchedule) {
 	c.schedules[arn] = s
 }
 
+// targetOf returns the ARN of a schedule's target, or "".
 func targetOf(s types.ScheduleSummary) string {
 	return aws.ToString(cmp.Or(s.Target, &types.TargetSummary{}).Arn)
 }
 
+// listSchedules lists the schedules of all groups. If the search runs out of time, it returns the pages
+// that it has read and a nil error. [finder.mayLackTriggers] then reports that the list is partial.
 func (f *finder) listSchedules(ctx context.Context) (all []types.ScheduleSummary, _ error) {
 	for pages := scheduler.NewListSchedulesPaginator(f.scheduler, &scheduler.ListSchedulesInput{MaxResults: aws.Int32(pageSize)}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
@@ -88,8 +91,13 @@ func (f *finder) listSchedules(ctx context.Context) (all []types.ScheduleSummary
 	return all, nil
 }
 
-// readSchedules returns the recurring schedules of one target, and whether it read them all.
-func (f *finder) readSchedules(ctx context.Context, target string, all []types.ScheduleSummary) (triggers []Trigger, complete bool) {
+// readSchedules returns the recurring schedules of one target, and whether it read them all. It takes
+// unchanged schedules from the cache, and reads the [oldestSchedules] before the others. The list
+// argument names the position from which the others are read; see [rotate].
+//
+// It stops after a failed request. Unless the query has Names, it also stops after [maxOneTime]
+// one-time schedules.
+func (f *finder) readSchedules(ctx context.Context, list string, all []types.ScheduleSummary) (triggers []Trigger, complete bool) {
 	uncached := map[string]types.ScheduleSummary{} // the keys sort by age
 	for _, s := range all {
 		if cached, ok := f.Cache.get(aws.ToString(s.Arn)); !ok {
@@ -99,15 +107,15 @@ func (f *finder) readSchedules(ctx context.Context, target string, all []types.S
 			triggers = append(triggers, scheduleTrigger(cached.recurring))
 		}
 	}
-	wasted := 0
+	oneTime := 0
 	failed := false
 	stop := func() bool {
-		tooManyOneTime := len(f.Names) == 0 && wasted >= maxOneTime
+		tooManyOneTime := len(f.Names) == 0 && oneTime >= maxOneTime
 		return failed || tooManyOneTime
 	}
 	read := func(s types.ScheduleSummary) {
 		t, recurring, err := f.readSchedule(ctx, s)
-		f.fail(ctx, err)
+		f.recordFailure(ctx, err)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		switch {
@@ -116,7 +124,7 @@ func (f *finder) readSchedules(ctx context.Context, target string, all []types.S
 		case recurring:
 			triggers = append(triggers, t)
 		default:
-			wasted++
+			oneTime++
 		}
 	}
 	oldest := map[string]types.ScheduleSummary{}
@@ -126,11 +134,13 @@ func (f *finder) readSchedules(ctx context.Context, target string, all []types.S
 		delete(uncached, key)
 	}
 	unreadOldest := rotate(ctx, f, "", oldest, stop, read)
-	unreadOthers := rotate(ctx, f, target, uncached, stop, read)
+	unreadOthers := rotate(ctx, f, list, uncached, stop, read)
 	return triggers, len(unreadOldest)+len(unreadOthers) == 0 && !failed
 }
 
-// readSchedule reports false for a schedule that is deleted or fires only once.
+// readSchedule reads and caches a schedule. It reports false for a schedule that is deleted or fires
+// only once. A schedule that cannot be decrypted counts as recurring, and its trigger is marked as
+// encrypted.
 func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ Trigger, recurring bool, _ error) {
 	out, err := f.scheduler.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: s.Name, GroupName: s.GroupName})
 	if _, deleted := errors.AsType[*types.ResourceNotFoundException](err); deleted {

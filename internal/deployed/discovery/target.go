@@ -26,10 +26,11 @@ func (t *targeted) qualifiers() []string {
 	return slices.Compact(all)
 }
 
-// group returns the listed functions that are the target of a rule or schedule.
+// group returns the listed functions that are the target of a rule or schedule, by unqualified ARN. It
+// ignores the triggers of any other target.
 func (f *finder) group(rules []Trigger, schedules []types.ScheduleSummary) map[string]*targeted {
 	all := map[string]*targeted{}
-	lookup := func(target string) (_ *targeted, qualifier string) {
+	getOrAdd := func(target string) (_ *targeted, qualifier string) {
 		arn, qualifier := splitARN(target)
 		if fn := f.functions[arn]; fn != nil && all[arn] == nil {
 			all[arn] = &targeted{function: fn, rules: map[string][]Trigger{}, schedules: map[string][]types.ScheduleSummary{}}
@@ -37,20 +38,21 @@ func (f *finder) group(rules []Trigger, schedules []types.ScheduleSummary) map[s
 		return all[arn], qualifier
 	}
 	for _, r := range rules {
-		if t, qualifier := lookup(r.target); t != nil {
+		if t, qualifier := getOrAdd(r.target); t != nil {
 			t.rules[qualifier] = append(t.rules[qualifier], r)
 		}
 	}
 	for _, s := range schedules {
-		if t, qualifier := lookup(targetOf(s)); t != nil {
+		if t, qualifier := getOrAdd(targetOf(s)); t != nil {
 			t.schedules[qualifier] = append(t.schedules[qualifier], s)
 		}
 	}
 	return all
 }
 
-// isFree reports whether reading a function takes no request.
-func (f *finder) isFree(t *targeted) bool {
+// needsNoRequest reports whether a function can be read from the listings and the cache alone. All its
+// triggers must target $LATEST, and its schedules must be cached unless the search does not select it.
+func (f *finder) needsNoRequest(t *targeted) bool {
 	if !slices.Equal(t.qualifiers(), []string{""}) {
 		return false
 	}
@@ -61,7 +63,10 @@ func (f *finder) isFree(t *targeted) bool {
 	return !f.selects(t.function) || !slices.ContainsFunc(t.schedules[""], uncached)
 }
 
-// readTargets gives the selected functions their triggers, or marks them as partial.
+// readTargets gives the selected functions their triggers, or marks them as partial. Time can run out,
+// so it reads them by priority: those that need no request, upstream functions, adopted functions and
+// the rest. It sets f.behind if an upstream function stays unread, or if the adopted functions would
+// need more than [maxSearches] searches.
 func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []types.ScheduleSummary) {
 	// A job with After can be resolved only by a search that reads all its upstream functions.
 	isUpstream := map[string]bool{}
@@ -77,7 +82,7 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 		fn := t.function
 		lockIsUpstream := fn.Config.Name != "" && isUpstream[FunctionName(fn.Config.Name)]
 		switch {
-		case f.isFree(t):
+		case f.needsNoRequest(t):
 			f.readTargeted(ctx, t)
 		case isUpstream[fn.Name] || lockIsUpstream:
 			upstream[fn.Name] = t
@@ -90,21 +95,21 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 		}
 	}
 	if unread := f.readList(ctx, "upstream", upstream, adoptedShare); unread > 0 {
-		f.slow = fmt.Sprintf("%d functions that other jobs run after were not read", unread)
+		f.behind = fmt.Sprintf("%d functions that other jobs run after were not read", unread)
 	}
 	unread := f.readList(ctx, "adopted", adopted, adoptedShare)
 	read := len(adopted) - unread
 	tooSlow := read*maxSearches < len(adopted)
 	if tooSlow && len(f.failures) == 0 {
-		f.slow = fmt.Sprintf("only %d of %d adopted functions were read", read, len(adopted))
+		f.behind = fmt.Sprintf("only %d of %d adopted functions were read", read, len(adopted))
 	}
 	f.readList(ctx, "unadopted", unadopted, unadoptedShare)
 }
 
-// readList reads functions until a percentage of the search's time has passed. It returns the
-// number of unread functions.
+// readList reads functions until a percentage of the search's time has passed, or [maxFailures]
+// requests have failed. It marks the unread functions as partial, and returns their number.
 func (f *finder) readList(ctx context.Context, list string, all map[string]*targeted, percent int) int {
-	stop := func() bool { return len(f.failures) >= maxFailures || f.past(percent) }
+	stop := func() bool { return len(f.failures) >= maxFailures || f.hasUsed(percent) }
 	unread := rotate(ctx, f, list, all, stop, func(t *targeted) { f.readTargeted(ctx, t) })
 	for _, t := range unread {
 		t.function.Partial = true
@@ -120,7 +125,7 @@ func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 		if qualifier != "" {
 			fn = f.readQualified(ctx, t.function, qualifier)
 		}
-		if fn != nil && fn != t.function && !fn.Adopted {
+		if fn != nil && fn != t.function && !fn.Adopted { // an alias or version without solotick
 			t.noteUnlocked(fn)
 		}
 		if fn == nil || !f.selects(fn) {
@@ -140,11 +145,12 @@ func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 	}
 }
 
-// readQualified reads an alias or version, whose layers and environment variables can differ from
-// those of $LATEST. It returns nil if the alias does not exist or cannot be read.
+// readQualified reads an alias or version, whose layers and environment variables can differ from those
+// of $LATEST, and adds it to f.functions. It returns nil if the alias does not exist or cannot be read.
+// A failed read makes latest partial, and a version without solotick is a problem of an adopted latest.
 func (f *finder) readQualified(ctx context.Context, latest *Function, qualifier string) *Function {
 	published, exists, err := f.readFunction(ctx, latest.Name, &qualifier)
-	f.fail(ctx, err)
+	f.recordFailure(ctx, err)
 	if err != nil {
 		latest.Partial = true
 	}

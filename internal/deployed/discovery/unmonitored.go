@@ -13,7 +13,7 @@ import (
 // deliver their ticks out of order.
 func (f *Function) scheduleWarnings() (all []Problem) {
 	warn := func(text string) { all = append(all, Problem{Code: "schedule", Text: text, Warning: true}) }
-	monitored := map[string]Trigger{} // by lock
+	monitored := map[string]Trigger{} // by lock; the observer monitors only one trigger of each lock
 	for _, j := range Jobs([]*Function{f}) {
 		monitored[j.Spec.Name] = j.Trigger
 	}
@@ -22,9 +22,9 @@ func (f *Function) scheduleWarnings() (all []Problem) {
 		if t.Disabled || event.Guarantee == trigger.Unlocked {
 			continue
 		}
-		first := monitored[f.Lock(event.Trigger)]
-		if first.ARN != "" && first.ARN != t.ARN {
-			warn(fmt.Sprintf("missed ticks of %s cannot be detected, because it shares a lock with %s: %s", t.Name(), first.Name(), f.separateLocks()))
+		monitoredTrigger := monitored[f.Lock(event.Trigger)]
+		if monitoredTrigger.ARN != "" && monitoredTrigger.ARN != t.ARN {
+			warn(fmt.Sprintf("missed ticks of %s cannot be detected, because it shares a lock with %s: %s", t.Name(), monitoredTrigger.Name(), f.separateLocks()))
 		}
 		text := schedule.WindowWarning(job.Spec{Schedule: t.Schedule, TimeZone: t.TimeZone}, t.Window, time.Now())
 		if text != "" && event.Guarantee != trigger.OneAtATime { // runs without ticks have no order

@@ -59,57 +59,61 @@ func (ch *changes) add(u alert.Update) {
 	}
 }
 
-// update returns the next record of a polled job.
+// update returns a polled job's next record, and whether to alert. Besides the changes that
+// [alert.Record.NeedsAlert] selects, it alerts if the job's trigger was removed on purpose, or if a
+// failing or overdue job can no longer run at all.
 func (c *check) update(p polledJob) alert.Update {
 	before := c.known[p.job.Spec.Name]
 	p.TriggerName = p.job.Trigger.Name()
 	p.Incomplete = p.err != nil
-	r := before.WithJob(p.job, c.began)
+	after := before.WithJob(p.job, c.began)
 	// A lost job is not polled, so this trigger was removed on purpose.
-	retired := before.HadTrigger() && !r.HadTrigger()
+	retired := before.HadTrigger() && !after.HadTrigger()
 	if retired && p.job.Found != nil && p.job.Problem == "" {
-		return alert.Update{Before: before, After: r.Retire(p.at), Alerts: true, Observation: p.Observation, At: p.at}
+		return alert.Update{Before: before, After: after.Retire(p.at), Alerts: true, Observation: p.Observation, At: p.at}
 	}
-	r = r.Next(p.Observation, p.at)
+	after = after.Next(p.Observation, p.at)
 	// An open alert has an older cause, so it must not hide that the job can no longer run.
 	newlyBlocked := before.Job.Problem == "" && p.job.Problem != "" && !p.Paused
-	staysOpen := r.State == before.State && (r.State == alert.Failing || r.State == alert.Overdue)
-	alerts := r.NeedsAlert(before)
+	staysOpen := after.State == before.State && (after.State == alert.Failing || after.State == alert.Overdue)
+	alerts := after.NeedsAlert(before)
 	if newlyBlocked && staysOpen {
-		r.Reason = p.job.Problem
+		after.Reason = p.job.Problem
 		alerts = true
 	}
-	return alert.Update{Before: before, After: r, Alerts: alerts, Observation: p.Observation, At: p.at}
+	return alert.Update{Before: before, After: after, Alerts: alerts, Observation: p.Observation, At: p.at}
 }
 
-// findChanges returns the next records of a check's polled, lost and removed jobs.
+// findChanges returns the next records of a check's polled, lost and removed jobs. A removed job
+// alerts, unless its function has only gained its first trigger and no tick is unfinished.
 func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
-	functions := map[string]bool{}
+	polledFunctions := map[string]bool{}
 	for _, p := range c.polled {
 		if c.full || c.known[p.job.Spec.Name].LostAt == 0 { // only a full check can tell that a trigger is back
 			ch.add(c.update(p))
 		}
-		functions[discovery.FunctionName(p.job.Name())] = true
+		polledFunctions[discovery.FunctionName(p.job.Name())] = true
 	}
 	byName := func(a, b lostJob) int { return cmp.Compare(a.record.Name(), b.record.Name()) }
-	for _, l := range slices.SortedFunc(maps.Values(c.lost), byName) {
-		r := l.record.Lose(l.Loss)
-		ch.add(alert.Update{Before: l.record, After: r, Alerts: r.NeedsAlert(l.record), At: time.Now()})
+	for _, lost := range slices.SortedFunc(maps.Values(c.lost), byName) {
+		after := lost.record.Lose(lost.Loss)
+		ch.add(alert.Update{Before: lost.record, After: after, Alerts: after.NeedsAlert(lost.record), At: time.Now()})
 	}
 	for _, before := range c.gone {
-		r, lock := o.disappear(ctx, c, before)
-		gotFirstTrigger := r.Job.Schedule == "" && functions[r.Name()]
+		after, lock := o.disappear(ctx, c, before)
+		gotFirstTrigger := after.Job.Schedule == "" && polledFunctions[after.Name()]
 		if lock.Chain == nil && gotFirstTrigger {
 			// The trigger's job replaces this record, so no alert is needed.
-			ch.storeOnly = append(ch.storeOnly, r)
+			ch.storeOnly = append(ch.storeOnly, after)
 		} else {
-			ch.add(alert.Update{Before: before, After: r, Alerts: true, At: time.Now()})
+			ch.add(alert.Update{Before: before, After: after, Alerts: true, At: time.Now()})
 		}
 	}
 	return ch
 }
 
-// report queues the check's alert events, sends its SNS messages and stores the changed records.
+// report queues the check's alert events, sends its SNS messages and stores the changed records. It
+// returns the numbers of failing and overdue jobs.
 func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
 	ch := o.findChanges(ctx, c)
 	count := map[alert.State]int{}
@@ -118,16 +122,16 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 	}
 	counts := []slog.Attr{slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
 	reopened := m.events.queue(ctx, c, ch.updates)
-	changed := ch.publish
+	toPublish := ch.publish
 	storeOnly := slices.Concat(ch.storeOnly, reopened)
-	if len(changed)+len(storeOnly) == 0 {
+	if len(toPublish)+len(storeOnly) == 0 {
 		return counts, nil
 	}
 	return counts, m.Exclusively(ctx, func(ctx context.Context, current map[string]alert.Record) error {
 		// A concurrent poll may have reported the job since this poll read its state.
 		stale := func(r alert.Record) bool { return current[r.Job.Name] != c.known[r.Job.Name] }
 		var failures []error
-		for _, batch := range alert.Batches(slices.DeleteFunc(changed, stale)) {
+		for _, batch := range alert.Batches(slices.DeleteFunc(toPublish, stale)) {
 			failures = append(failures, m.publish(ctx, o, batch))
 		}
 		save := func(r alert.Record) error { return m.Save(ctx, r) }
@@ -166,11 +170,13 @@ type alarms struct{}
 
 func (alarms) router() *router { return nil }
 
+// Load returns an empty map, because alarms store no state. A nil map would make a check skip its report.
 func (alarms) Load(context.Context) (map[string]alert.Record, error) {
 	return map[string]alert.Record{}, nil
 }
 
-// report covers the attempts that leave no log line or dead letter, such as a denied invocation.
+// report logs the problems that leave no other log line or dead letter, such as a denied invocation or
+// a disabled trigger. It logs only in a full check, skips paused jobs and returns no counts.
 func (alarms) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
 	for _, p := range c.polled {
 		if !c.full || p.Paused {
@@ -209,7 +215,8 @@ const (
 	writeBurst    = 100
 )
 
-// writeEach writes items that share a partition key, slowly enough to avoid throttling.
+// writeEach writes items that share a partition key, and returns an error or nil for each. To avoid
+// throttling, it paces the writes after the first [writeBurst].
 func writeEach[T any](ctx context.Context, items []T, write func(T) error) []error {
 	began := time.Now()
 	return wait.Each(items, concurrentChecks, func(i int, item T) error {

@@ -23,7 +23,8 @@ func blame(err error) error {
 	return jobError{err}
 }
 
-// isOutage reports whether an error can affect all jobs: a failed, canceled or timed out request.
+// isOutage reports whether an error can affect all jobs: a failed, canceled or timed out request. It
+// returns false for nil, and for an error about one job's key or item.
 func isOutage(err error) bool {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		// With this code, DynamoDB rejects one key or item, as for its size. It also reports a KMS key
@@ -35,9 +36,9 @@ func isOutage(err error) bool {
 	return requestFailed || errors.Is(err, context.Canceled) || mayBeTimeout
 }
 
-// split returns a [jobError] as the text for the job's alert, and logs it. It returns any other error
-// unchanged.
-func (o *Observer) split(ctx context.Context, j catalog.Job, err error) (own string, shared error) {
+// separateJobError returns either the text for the job's alert or the error that fails the check. A
+// [jobError] becomes the text, and is logged. Any other error, including nil, is returned unchanged.
+func (o *Observer) separateJobError(ctx context.Context, j catalog.Job, err error) (jobFailure string, checkErr error) {
 	if !errors.As(err, new(jobError)) {
 		return "", err
 	}
@@ -45,28 +46,29 @@ func (o *Observer) split(ctx context.Context, j catalog.Job, err error) (own str
 	return "the observer cannot start or continue its tick: " + err.Error(), nil
 }
 
-// reportFailures reports the jobs that were healthy until the observer tried to continue them. The
+// reportFailures stores why the observer could not continue some jobs. It then makes a second report
+// for those that were neither failing nor overdue, because the check's first report did not know. The
 // failures argument has a text or "" for each polled job.
 func (o *Observer) reportFailures(ctx context.Context, c *check, failures []string) error {
-	late := &check{Listing: c.Listing, full: c.full, began: c.began, long: c.long}
+	followUp := &check{Listing: c.Listing, full: c.full, began: c.began, long: c.long}
 	for i, p := range c.polled {
 		if failures[i] == "" {
 			continue
 		}
-		o.share(ctx, p.job, p.Lock, failures[i])
+		o.storeFindings(ctx, p.job, p.Lock, failures[i])
 		if p.Failure == "" && p.Overdue.IsZero() {
 			p.Failure = failures[i]
-			late.polled = append(late.polled, p)
+			followUp.polled = append(followUp.polled, p)
 		}
 	}
-	if len(late.polled) == 0 {
+	if len(followUp.polled) == 0 {
 		return nil
 	}
 	known, err := o.Alerts.Load(ctx)
 	if err != nil {
 		return err
 	}
-	late.known = known
-	_, err = o.Alerts.report(ctx, o, late)
+	followUp.known = known
+	_, err = o.Alerts.report(ctx, o, followUp)
 	return err
 }

@@ -32,32 +32,33 @@ const canaryEventTimeout = time.Minute
 // separate items, and sends alerts only to the canary's queue. Serve returns no error for a canary,
 // because an error can raise an alarm.
 func (o *Observer) Serve(ctx context.Context, input json.RawMessage) (*installation.CanaryResponse, error) {
-	d, installed := o.Jobs.(*installationJobs)
+	jobs, installed := o.Jobs.(*installationJobs)
 	if !installed {
 		return nil, o.Handle(ctx, input)
 	}
 	var request installation.CanaryRequest
 	if json.Unmarshal(input, &request) == nil && request.Canary != nil {
 		response := &installation.CanaryResponse{Version: installation.CanaryVersion}
-		if err := o.checkCanary(ctx, d, request.Canary.Queue, response); err != nil {
+		if err := o.checkCanary(ctx, jobs, request.Canary.Queue, response); err != nil {
 			response.Error = err.Error()
 		}
 		return response, nil
 	}
 	return nil, o.handle(ctx, input, func(ctx context.Context, e events.Envelope) error {
 		if canaryOf(e.Detail.About().Job) != "" {
-			o.onCanaryEvent(ctx, d, e.Detail)
+			o.onCanaryEvent(ctx, jobs, e.Detail)
 			return nil
 		}
 		return o.handleEvent(ctx, e)
 	})
 }
 
+// canaryOf returns the ID of the canary that owns a lock, or "" for a regular job.
 func canaryOf(lock string) string { return installation.CanaryOf(discovery.FunctionName(lock)) }
 
 // checkCanary makes a full check of the canary that owns the queue, and lists its jobs in the
 // response. A request without a queue only asks for the version.
-func (o *Observer) checkCanary(ctx context.Context, d *installationJobs, queue string, response *installation.CanaryResponse) error {
+func (o *Observer) checkCanary(ctx context.Context, installed *installationJobs, queue string, response *installation.CanaryResponse) error {
 	if queue == "" {
 		return nil
 	}
@@ -65,7 +66,7 @@ func (o *Observer) checkCanary(ctx context.Context, d *installationJobs, queue s
 	if id == "" {
 		return fmt.Errorf("invalid queue %q: must be the URL of a canary's queue", queue)
 	}
-	canary := o.forCanary(d, id, queue)
+	canary := o.forCanary(installed, id, queue)
 	checkErr := canary.Check(ctx, true)
 	monitored, err := canary.Alerts.Load(ctx)
 	response.Jobs = slices.Sorted(maps.Keys(monitored))
@@ -74,11 +75,11 @@ func (o *Observer) checkCanary(ctx context.Context, d *installationJobs, queue s
 
 // onCanaryEvent continues a job that a check has stored. It stores no history and searches for no
 // job, so that a late event leaves nothing behind after the canary's cleanup.
-func (o *Observer) onCanaryEvent(ctx context.Context, d *installationJobs, event events.Detail) {
+func (o *Observer) onCanaryEvent(ctx context.Context, installed *installationJobs, event events.Detail) {
 	ctx, cancel := context.WithTimeout(ctx, canaryEventTimeout)
 	defer cancel()
 	lock := event.About().Job
-	canary := o.forCanary(d, canaryOf(lock), "")
+	canary := o.forCanary(installed, canaryOf(lock), "")
 	long, err := canary.Jobs.Long(ctx)
 	if _, stored := long[lock]; stored {
 		err = canary.wake(ctx, event)
@@ -88,33 +89,35 @@ func (o *Observer) onCanaryEvent(ctx context.Context, d *installationJobs, event
 	}
 }
 
+// canaryScope returns the observer name in the keys of a canary's items.
 func canaryScope(id string) string { return installation.CanaryName(id, "observer") }
 
-// forCanary returns the observer of one canary's jobs.
-func (o *Observer) forCanary(d *installationJobs, id, queue string) *Observer {
-	app := *d.app
+// forCanary returns a copy of the observer that discovers only one canary's jobs, keeps separate items
+// and sends its alerts to the queue.
+func (o *Observer) forCanary(installed *installationJobs, id, queue string) *Observer {
+	app := *installed.app
 	app.Logger = slog.New(canaryLog{o.Logger.Handler()})
-	jobs := newInstallationJobs(newStackJobs(&app, "", ""), &app, d.items, canaryScope(id), d.continues)
+	jobs := newInstallationJobs(newStackJobs(&app, "", ""), &app, installed.items, canaryScope(id), installed.continues)
 	jobs.canary = id
-	c := o.Config
-	c.Jobs = jobs
-	c.Logger = app.Logger
-	c.Alerts = Messages{
-		Store:     alert.Store{Table: d.items, Scope: canaryScope(id)},
+	config := o.Config
+	config.Jobs = jobs
+	config.Logger = app.Logger
+	config.Alerts = Messages{
+		Store:     alert.Store{Table: installed.items, Scope: canaryScope(id)},
 		Publisher: canaryQueue{client: sqs.NewFromConfig(app.AWS), url: queue},
 	}
-	return NewFromConfig(c)
+	return NewFromConfig(config)
 }
 
 // CanaryKeys returns the partition keys of the items that the observer can write for a canary whose
 // jobs have these locks. The observer stops invoking the jobs after the items of the first key are
 // deleted.
 func CanaryKeys(id string, locks []string) []string {
-	d := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id), true)
+	jobs := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id), true)
 	alerts := alert.Store{Scope: canaryScope(id)}
-	keys := append([]string{d.key, d.positionKey}, alerts.Keys()...)
+	keys := append([]string{jobs.key, jobs.positionKey}, alerts.Keys()...)
 	for _, lock := range locks {
-		keys = append(keys, "RUN#"+lock, d.invocationKey(catalog.FromTable(lock)))
+		keys = append(keys, "RUN#"+lock, jobs.invocationKey(catalog.FromTable(lock)))
 	}
 	return keys
 }

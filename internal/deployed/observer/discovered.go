@@ -49,34 +49,37 @@ func newInstallationJobs(stack Jobs, app *wiring.App, items ownitems.Table, obse
 	}
 }
 
-// List implements [Jobs]. Only a full check discovers jobs.
+// List implements [Jobs]. It returns the stack's jobs and the installation's jobs. A full check
+// discovers the installation's jobs, and updates the stored ones. Any other check lists only the stored
+// jobs, which are the long ones.
 func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing, error) {
-	l, stackErr := d.stack.List(ctx, in)
+	listing, stackErr := d.stack.List(ctx, in)
 	// Load the stored jobs first, so that update keeps a job that is stored during discovery.
 	stored, err := d.load(ctx)
 	if !in.Full() {
-		l.Jobs = slices.AppendSeq(l.Jobs, maps.Values(stored))
-		return l, errors.Join(stackErr, err)
+		listing.Jobs = slices.AppendSeq(listing.Jobs, maps.Values(stored))
+		return listing, errors.Join(stackErr, err)
 	}
 	found, findErr := d.continueDiscovery(ctx)
-	l.functions = found.Functions
-	l.missed = found.Unread
-	l.behind = found.Behind != ""
-	for _, j := range resolve(found.Functions) {
+	listing.functions = found.Functions
+	listing.missed = found.Unread
+	listing.behind = found.Behind != ""
+	for _, j := range discoveredJobs(found.Functions) {
 		j = withAliasMove(j, stored[j.Spec.Name])
-		l.Jobs = append(l.Jobs, j)
-		l.schedules[j.Spec.Name] = scheduleState{fires: !j.Disabled}
+		listing.Jobs = append(listing.Jobs, j)
+		listing.schedules[j.Spec.Name] = scheduleState{fires: !j.Disabled}
 	}
+	// Without the stored jobs, update could not tell what has changed.
 	if d.continues && err == nil {
 		var unread []catalog.Job
-		unread, err = d.update(ctx, stored, l)
-		l.Jobs = append(l.Jobs, unread...)
+		unread, err = d.update(ctx, stored, listing)
+		listing.Jobs = append(listing.Jobs, unread...)
 	}
-	return l, errors.Join(stackErr, findErr, err)
+	return listing, errors.Join(stackErr, findErr, err)
 }
 
-// resolve returns the functions' jobs. It omits a job whose trigger may be among the unread schedules.
-func resolve(functions []*discovery.Function) (jobs []catalog.Job) {
+// discoveredJobs returns the functions' jobs. It omits a job whose trigger may be among the unread schedules.
+func discoveredJobs(functions []*discovery.Function) (jobs []catalog.Job) {
 	for _, found := range discovery.Jobs(functions) {
 		if !found.Function.Partial || found.Trigger.ARN != "" {
 			jobs = append(jobs, catalog.FromDiscovery(found))
@@ -88,13 +91,14 @@ func resolve(functions []*discovery.Function) (jobs []catalog.Job) {
 // isLong reports whether the observer continues a discovered job.
 func isLong(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && !j.TooLarge }
 
-// Long implements [Jobs]. It adds the stack's long jobs to the stored ones.
+// Long implements [Jobs]. It adds the stack's long jobs to the stored ones, unless the stored jobs
+// cannot be read.
 func (d *installationJobs) Long(ctx context.Context) (map[string]catalog.Job, error) {
 	jobs, err := d.long.get(ctx, d.app.Logger, d.load)
-	listed, stackErr := d.stack.Long(ctx)
-	if len(listed) > 0 && err == nil {
-		jobs = maps.Clone(jobs)
-		maps.Copy(jobs, listed)
+	inStack, stackErr := d.stack.Long(ctx)
+	if len(inStack) > 0 && err == nil {
+		jobs = maps.Clone(jobs) // the cache shares the map
+		maps.Copy(jobs, inStack)
 	}
 	return jobs, errors.Join(err, stackErr)
 }
@@ -143,12 +147,13 @@ func (d *installationJobs) remove(ctx context.Context, j catalog.Job) (err error
 	return nil
 }
 
-// update makes the stored jobs match a poll's discovery. It keeps and returns the jobs that discovery
-// may have missed.
-func (d *installationJobs) update(ctx context.Context, stored map[string]catalog.Job, l Listing) (unread []catalog.Job, _ error) {
+// update makes the stored jobs match a listing. It saves the new and changed long jobs, and removes the
+// jobs that are gone or no longer long. It keeps and returns the unlisted jobs that discovery may have
+// missed.
+func (d *installationJobs) update(ctx context.Context, stored map[string]catalog.Job, listing Listing) (unread []catalog.Job, _ error) {
 	var changed, removed []catalog.Job
 	unlisted := maps.Clone(stored)
-	for _, j := range l.Jobs {
+	for _, j := range listing.Jobs {
 		delete(unlisted, j.Spec.Name)
 		if j.Origin != catalog.Installation {
 			continue
@@ -162,7 +167,7 @@ func (d *installationJobs) update(ctx context.Context, stored map[string]catalog
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(unlisted)) {
-		if j := unlisted[name]; l.unread(j.Function) {
+		if j := unlisted[name]; listing.unread(j.Function) {
 			unread = append(unread, j)
 		} else {
 			removed = append(removed, j)

@@ -25,6 +25,8 @@ import (
 // invocation for each FinishWithin period, which a new tick or an operator's resume starts.
 // [health.Assess] reports the job as failing.
 //
+// That invocation is the trial. The code is proven after a run has acquired the lock.
+//
 // A guard serves one event or check, which can invoke several partitions.
 type guard struct {
 	jobs    *installationJobs
@@ -33,8 +35,8 @@ type guard struct {
 	event   events.Detail // nil in a check
 
 	once   wait.Once
-	proven bool
-	err    error
+	proven bool  // the deployed code takes the lock
+	err    error // from decide
 }
 
 // lastInvocation is the stored record of the observer's latest invocation of a guarded job.
@@ -45,26 +47,31 @@ type lastInvocation struct {
 	Unread bool `json:"unread,omitempty"`
 }
 
-// usedTrial reports whether the invocation was for the same tick, code and FinishWithin period. The
-// tick alone is not enough, because an unfinished tick stays the same while newer ticks wait for it.
-func (l lastInvocation) usedTrial(j catalog.Job, lock control.State, tick time.Time) bool {
-	if !l.Tick.Equal(tick) || l.At.Before(j.Deployed) {
+// usedTrial reports whether the invocation has used up the trial, because it was for the same tick,
+// code and FinishWithin period. The tick alone is not enough, because an unfinished tick stays the same
+// while newer ticks wait for it.
+func (last lastInvocation) usedTrial(j catalog.Job, lock control.State, tick time.Time) bool {
+	otherTick := !last.Tick.Equal(tick)
+	olderCode := last.At.Before(j.Deployed)
+	if otherTick || olderCode {
 		return false
 	}
-	if lock.Chain == nil {
+	if lock.Chain == nil { // no run has started a period
 		return true
 	}
-	started := lock.Chain.Started // in the future during a wait
-	samePeriod := !started.After(l.At)
-	waiting := started.After(time.Now())
+	periodStart := lock.Chain.Started // in the future during a wait
+	samePeriod := !periodStart.After(last.At)
+	waiting := periodStart.After(time.Now())
 	return samePeriod || waiting
 }
 
+// invocationKey returns the partition key of a job's [lastInvocation].
 func (d *installationJobs) invocationKey(j catalog.Job) string {
 	return d.key + "#invoked#" + hash(j.Spec.Name)
 }
 
-// Invoke implements reconcile.Invoker. It returns nil if it withholds the invocation.
+// Invoke implements reconcile.Invoker. If the code is proven, every call invokes the function.
+// Otherwise only the first call can, as the trial. Invoke returns nil if it withholds the invocation.
 func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
 	trial := false
 	g.once.Do(func() { trial, g.err = g.decide(ctx, tick) })
@@ -84,52 +91,70 @@ func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
 	return err
 }
 
-// decide sets g.proven, or else reports whether the period's one invocation is still available. If the
-// job may be invoked, decide records the invocation first.
+// decide sets g.proven, and reports whether unproven code gets its trial now. If the job may be invoked
+// for either reason, decide first records the invocation.
 func (g *guard) decide(ctx context.Context, tick events.Tick) (trial bool, _ error) {
-	key := g.jobs.invocationKey(g.job)
+	// The end of a run that began after the deployment proves the code without any read.
 	ended, _ := g.event.(events.RunEnded)
 	justRan := ended.Job == g.job.Spec.Name && ended.Began.After(g.job.Deployed)
 	g.proven = justRan
 	if !justRan {
-		last, err := ownitems.Get[lastInvocation](ctx, g.jobs.items, key)
+		proven, withhold, err := g.readProof(ctx, tick)
 		if err != nil {
 			return false, err
 		}
-		lock, err := control.New(g.jobs.app.Locks).Look(ctx, g.job.Spec.Name)
-		if err != nil {
-			return false, err
-		}
-		j := g.current(ctx, last, lock, tick)
-		g.proven = !health.Unproven(j, lock)
-		if !g.proven && last.usedTrial(j, lock, tick.Time) {
+		if withhold {
 			return false, nil
 		}
+		g.proven = proven
 	}
-	err := g.jobs.items.Set(ctx, key, lastInvocation{Tick: tick.Time, At: time.Now(), Unread: justRan})
-	if err != nil && !g.proven { // an unrecorded trial could be repeated
+	invocation := lastInvocation{Tick: tick.Time, At: time.Now(), Unread: justRan}
+	err := g.jobs.items.Set(ctx, g.jobs.invocationKey(g.job), invocation)
+	// An unrecorded trial could be repeated. Proven code is safe to invoke without the record.
+	if err != nil && !g.proven {
 		return false, err
 	}
 	return !g.proven, nil
 }
 
-// current returns the guarded job. It reads the function again, unless stale settings would cost only
-// the tick's one invocation.
-func (g *guard) current(ctx context.Context, last lastInvocation, lock control.State, tick events.Tick) catalog.Job {
-	leftNoRecord := !last.At.IsZero() && !health.LastStart(lock).After(last.At)
+// readProof reports whether a run has acquired the lock since the last deployment. If none has, it
+// also reports whether to withhold the invocation, because the trial is used up.
+func (g *guard) readProof(ctx context.Context, tick events.Tick) (proven, withhold bool, _ error) {
+	last, err := ownitems.Get[lastInvocation](ctx, g.jobs.items, g.jobs.invocationKey(g.job))
+	if err != nil {
+		return false, false, err
+	}
+	lock, err := control.New(g.jobs.app.Locks).Look(ctx, g.job.Spec.Name)
+	if err != nil {
+		return false, false, err
+	}
+	j := g.currentJob(ctx, last, lock, tick)
+	proven = !health.Unproven(j, lock)
+	withhold = !proven && last.usedTrial(j, lock, tick.Time)
+	return proven, withhold, nil
+}
+
+// currentJob returns the guarded job, whose deployment time may be stale. It reads that time again if
+// the last invocation started no run, if the tick has partitions, or if the target is an alias or
+// version. Otherwise a stale time costs only the tick's one invocation.
+func (g *guard) currentJob(ctx context.Context, last lastInvocation, lock control.State, tick events.Tick) catalog.Job {
+	startedNoRun := !last.At.IsZero() && !health.LastStart(lock).After(last.At)
 	switch {
-	case leftNoRecord && last.Unread && !health.Unproven(g.job, lock): // that invocation may have reached the new code
+	case startedNoRun && last.Unread && !health.Unproven(g.job, lock):
+		// That invocation may have reached new code. Assume that any alias was moved just before it, so
+		// that it counts as the trial.
 		return g.refreshed(ctx, last.At)
-	case leftNoRecord, tick.Partitioned, isQualified(g.job):
+	case startedNoRun, tick.Partitioned, isQualified(g.job):
 		return g.refreshed(ctx, time.Now())
 	}
 	return g.job
 }
 
-// refreshed reads the function again, because it may have been deployed since the last discovery.
-// Lambda does not say when an alias was moved, so the caller passes its estimate. The next full check
-// reports an error that persists.
-func (g *guard) refreshed(ctx context.Context, moved time.Time) catalog.Job {
+// refreshed returns the guarded job with its current deployment time, and stores the job if the
+// function was deployed since the last discovery. Lambda does not say when an alias was moved, so the
+// caller passes its estimate. An error is only logged, because the next full check reports one that
+// persists.
+func (g *guard) refreshed(ctx context.Context, aliasMoved time.Time) catalog.Job {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	j := g.job
@@ -137,8 +162,8 @@ func (g *guard) refreshed(ctx context.Context, moved time.Time) catalog.Job {
 	if err == nil && !modified.IsZero() && !modified.Equal(j.Modified) {
 		j.Modified = modified
 		j.Deployed = modified
-		if isQualified(j) && moved.After(modified) {
-			j.Deployed = moved.UTC()
+		if isQualified(j) && aliasMoved.After(modified) {
+			j.Deployed = aliasMoved.UTC()
 		}
 		err = g.jobs.change(ctx, []catalog.Job{j}, g.jobs.save) // so that the alert names the deployment
 	}
@@ -158,8 +183,9 @@ func isRejected(err error) bool {
 // isQualified reports whether the job's target is an alias or a version.
 func isQualified(j catalog.Job) bool { return strings.Contains(j.Function, ":") }
 
-// withAliasMove corrects the time of the last deployment of a job on an alias, given its stored
-// form. An alias can be moved to a version of any age, so a move counts as of its discovery.
+// withAliasMove corrects the deployment time of a guarded job on an alias or version. An alias can be
+// moved to a version of any age, so a changed version counts as deployed now. An unchanged version
+// keeps the stored job's time. Any other job, or one that is not stored yet, is returned unchanged.
 func withAliasMove(j, stored catalog.Job) catalog.Job {
 	if !j.MayIgnoreWrapper || !isQualified(j) || stored.Modified.IsZero() {
 		return j

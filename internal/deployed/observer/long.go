@@ -24,9 +24,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
-// reconciled returns the job's settings for the reconciler. If a job with After is disabled or has a
+// reconcilerSettings returns the job's settings for the reconciler. If a job with After is disabled or has a
 // problem, it gets no new ticks, like a job whose schedule is disabled.
-func reconciled(j catalog.Job) reconcile.Job {
+func reconcilerSettings(j catalog.Job) reconcile.Job {
 	if j.Disabled || j.Problem != "" {
 		j.Spec.After = ""
 	}
@@ -35,7 +35,8 @@ func reconciled(j catalog.Job) reconcile.Job {
 	return r
 }
 
-// reconciler returns a reconciler for one event, or for one check if the event is nil.
+// reconciler returns a reconciler for one event, or for one check if the event is nil. If a discovered
+// job may take no lock, the reconciler invokes it through a [guard].
 func (o *Observer) reconciler(j catalog.Job, event events.Detail) *reconcile.Reconciler {
 	if d, discovered := o.Jobs.(*installationJobs); discovered && j.MayIgnoreWrapper {
 		guarded := &guard{jobs: d, invoker: o.Invoker, job: j, event: event, once: wait.NewOnce()}
@@ -48,35 +49,36 @@ func (o *Observer) reconciler(j catalog.Job, event events.Detail) *reconcile.Rec
 // wake invokes a job again if the event shows that its unfinished tick can proceed. It also starts
 // the jobs that were waiting for the event's job. Targets and inputs come only from [Jobs], because
 // jobs can forge events and write to their lock items.
-func (o *Observer) wake(ctx context.Context, d events.Detail) error {
-	if !reconcile.Wakes(d) {
+func (o *Observer) wake(ctx context.Context, event events.Detail) error {
+	if !reconcile.Wakes(event) {
 		return nil
 	}
 	jobs, err := o.Jobs.Long(ctx)
-	j, found := jobs[d.About().Job]
+	j, found := jobs[event.About().Job]
 	discovered, installed := o.Jobs.(*installationJobs)
-	if installed && !found && err == nil {
-		j, found, err = discovered.find(ctx, d)
+	if installed && !found && err == nil { // the job may be newer than the last discovery
+		j, found, err = discovered.find(ctx, event)
 	}
 	var woken []catalog.Job
 	if found {
 		woken = append(woken, j)
 	}
 	for _, downstream := range jobs {
-		if reconciled(downstream).Follows(d.About().Job) {
+		if reconcilerSettings(downstream).Follows(event.About().Job) {
 			woken = append(woken, downstream)
 		}
 	}
 	errs := wait.Each(woken, concurrentChecks, func(_ int, j catalog.Job) error {
-		err := o.reconciler(j, d).OnEvent(ctx, reconciled(j), d)
-		_, shared := o.split(ctx, j, blame(err)) // the next check alerts about the job's own error
-		return shared
+		err := o.reconciler(j, event).OnEvent(ctx, reconcilerSettings(j), event)
+		_, eventErr := o.separateJobError(ctx, j, blame(err)) // the next check alerts about the job's own error
+		return eventErr
 	})
 	return errors.Join(append(errs, err)...)
 }
 
-// resume invokes a job again if a failed run or a lost event left its tick unfinished. It also starts
-// a tick that was not delivered.
+// resume invokes a long job again if a failed run or a lost event left its tick unfinished. It also
+// starts a tick that was not delivered. It does nothing for a paused job, or for a job that [Jobs.Long]
+// omits.
 func (o *Observer) resume(ctx context.Context, c *check, p polledJob) error {
 	if p.Paused || p.job.Spec.FinishWithin == 0 {
 		return nil
@@ -84,13 +86,14 @@ func (o *Observer) resume(ctx context.Context, c *check, p polledJob) error {
 	jobs, err := c.long()
 	j, found := jobs[p.job.Spec.Name]
 	if !found {
-		return err
+		return err // nil unless the long jobs could not be read
 	}
-	err = o.reconciler(j, nil).Check(ctx, reconciled(j), p.Undelivered)
+	err = o.reconciler(j, nil).Check(ctx, reconcilerSettings(j), p.Undelivered)
 	return blame(err)
 }
 
-// denial says why the observer cannot continue a job's unfinished tick, or returns "".
+// denial says why the observer is not allowed to continue a job's unfinished tick, or returns "". It
+// asks only if the tick needs an invocation, so not for a paused or running job.
 func (o *Observer) denial(ctx context.Context, c *check, p polledJob) string {
 	if p.Lock.Chain == nil || p.Paused || p.Phase == phase.Running {
 		return ""
@@ -111,7 +114,8 @@ type lambdaInvoker struct {
 	logger *slog.Logger
 }
 
-// payloadFor returns the event that gives a job a tick.
+// payloadFor returns the event that gives a job a tick. An adopted function gets the event that its
+// trigger would send.
 func payloadFor(j catalog.Job, tick events.Tick) ([]byte, error) {
 	if j.Adopted() {
 		return trigger.Config{}.Payload(j.Trigger, tick)
@@ -130,7 +134,7 @@ func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Ti
 		return err
 	}
 	err = l.send(ctx, j, types.InvocationTypeEvent, payload)
-	if j.Adopted() && awserr.HasCode(err, denied) {
+	if j.Adopted() && awserr.HasCode(err, accessDenied) {
 		// The job's own alert reports this. An error would raise the alarm of the whole installation.
 		l.logger.LogAttrs(ctx, slog.LevelWarn, "invocation denied", slog.String("job", j.Label), slog.String("error", err.Error()))
 		return nil
@@ -150,18 +154,20 @@ func isAboutFunction(err smithy.APIError) bool {
 	return hasPrefix && code != "InvalidSignatureException"
 }
 
-// Denial implements [Invoker].
+// Denial implements [Invoker] with a dry run. Only an adopted function can lack the tag that allows the
+// invocation. Any error other than a denial returns "".
 func (l lambdaInvoker) Denial(ctx context.Context, j catalog.Job) string {
 	if !j.Adopted() {
 		return ""
 	}
 	err := l.send(ctx, j, types.InvocationTypeDryRun, nil)
-	if !awserr.HasCode(err, denied) {
+	if !awserr.HasCode(err, accessDenied) {
 		return ""
 	}
 	return deniedPrefix + fmt.Sprintf("%s to continue the tick: give the function the tag %s=%s", j.Function, installation.ContinueTag, installation.ContinueTagValue)
 }
 
+// send makes one Invoke request of the given kind to the job's function, alias or version.
 func (l lambdaInvoker) send(ctx context.Context, j catalog.Job, kind types.InvocationType, payload []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -183,4 +189,4 @@ func withoutTraceHeader(stack *middleware.Stack) error {
 	return nil
 }
 
-const denied = "AccessDeniedException"
+const accessDenied = "AccessDeniedException"

@@ -37,164 +37,189 @@ type lostJob struct {
 	err    error
 }
 
-// findLost moves the lost jobs out of the check's list of jobs.
+// findLost moves the lost jobs from c.Jobs to c.lost. It also drops the substitute job that discovery
+// lists for a lost job's function.
 func (o *Observer) findLost(ctx context.Context, c *check) error {
 	var errs []error
 	c.lost = map[string]lostJob{}
-	functions := map[string]bool{}
-	examined := wait.Each(c.withoutTrigger(), concurrentChecks, func(_ int, l lostJob) lostJob { return o.examine(ctx, c, l) })
-	for _, l := range examined {
-		if l.lost {
-			c.lost[l.record.Job.Name] = l
-			functions[discovery.FunctionName(l.record.Name())] = true
+	lostFunctions := map[string]bool{}
+	examined := wait.Each(c.withoutTrigger(), concurrentChecks, func(_ int, candidate lostJob) lostJob { return o.examine(ctx, c, candidate) })
+	for _, candidate := range examined {
+		if candidate.lost {
+			c.lost[candidate.record.Job.Name] = candidate
+			lostFunctions[discovery.FunctionName(candidate.record.Name())] = true
 		}
-		errs = append(errs, l.err)
+		errs = append(errs, candidate.err)
 	}
 	c.Jobs = slices.DeleteFunc(c.Jobs, func(j catalog.Job) bool {
 		_, lost := c.lost[j.Spec.Name]
 		_, known := c.known[j.Spec.Name]
 		// Discovery returns a job without a trigger in place of a function's last job.
-		substitute := !known && !j.HasTrigger() && j.Problem == "" && functions[j.Function]
+		substitute := !known && !j.HasTrigger() && j.Problem == "" && lostFunctions[j.Function]
 		return lost || substitute
 	})
 	return errors.Join(errs...)
 }
 
-// withoutTrigger returns the known jobs that discovery no longer finds, or finds without their trigger.
-func (c *check) withoutTrigger() (all []lostJob) {
+// withoutTrigger returns the candidates for a loss: the known jobs that discovery no longer finds, or
+// finds without their trigger. A candidate that was already lost keeps the time of that loss.
+func (c *check) withoutTrigger() (candidates []lostJob) {
 	listed := map[string]catalog.Job{}
-	functions := map[string]bool{}
+	listedFunctions := map[string]bool{}
 	for _, j := range c.Jobs {
 		listed[j.Spec.Name] = j
-		functions[discovery.FunctionName(j.Name())] = true
+		listedFunctions[discovery.FunctionName(j.Name())] = true
 	}
 	for _, lock := range slices.Sorted(maps.Keys(c.known)) {
-		r := c.known[lock]
+		record := c.known[lock]
 		j, remains := listed[lock]
-		inStack := r.Job.Label == ""
-		intact := remains && (j.HasTrigger() || !r.HadTrigger())
-		gotFirstTrigger := !r.HadTrigger() && r.State != alert.Bypassed && functions[r.Name()]
+		inStack := record.Job.Label == ""
+		intact := remains && (j.HasTrigger() || !record.HadTrigger())
+		gotFirstTrigger := !record.HadTrigger() && record.State != alert.Bypassed && listedFunctions[record.Name()]
 		// Invalid settings can hide a trigger, and have their own alert.
-		mayHideTrigger := remains && j.Problem != "" && r.LostAt == 0
+		mayHideTrigger := remains && j.Problem != "" && record.LostAt == 0
 		if inStack || intact || gotFirstTrigger || mayHideTrigger {
 			continue
 		}
-		since := time.UnixMilli(cmp.Or(r.LostAt, c.began.UnixMilli()))
-		all = append(all, lostJob{record: r, Loss: alert.Loss{Since: since, Remains: remains}})
+		since := time.UnixMilli(cmp.Or(record.LostAt, c.began.UnixMilli()))
+		candidates = append(candidates, lostJob{record: record, Loss: alert.Loss{Since: since, Remains: remains}})
 	}
-	return all
+	return candidates
 }
 
-// examine decides whether a job without a trigger is lost. If a read fails, the job stays as it was.
-func (o *Observer) examine(ctx context.Context, c *check, l lostJob) lostJob {
-	r := l.record
-	if c.unread(r.Name()) {
-		l.lost = r.LostAt != 0
-		return l
+// examine decides whether a candidate from [check.withoutTrigger] is lost, and sets its lost field. The
+// job is not lost if it was removed, replaced or retired on purpose.
+//
+// A deployment can remove a trigger briefly, so a loss is confirmed only at the second check, unless it
+// is certain. If an outage hides the lock, the job counts as lost, but is not confirmed.
+func (o *Observer) examine(ctx context.Context, c *check, candidate lostJob) lostJob {
+	record := candidate.record
+	if c.unread(record.Name()) { // discovery may have missed the job, so keep the last result
+		candidate.lost = record.LostAt != 0
+		return candidate
 	}
-	immediate := false // the loss needs no second check, and no replacement or pause excuses it
-	if t, found := discovery.Bypassing(c.functions, r.Name(), r.Job.Name); found {
-		l.Reason = t.Name() + " still invokes the function, but now bypasses the lock, so runs can overlap and ignore a pause"
-		l.Bypassed = true
-		immediate = !l.Remains
-	} else if r.HadTrigger() {
-		l.Reason, l.Bypassed = discovery.Loss(c.functions, r.Name(), r.Trigger)
-	}
-	if l.Reason == "" || (!immediate && c.replaced(l)) {
-		return l
+	candidate, certain := c.explainLoss(candidate)
+	if candidate.Reason == "" || (!certain && c.replaced(candidate)) {
+		return candidate // not lost
 	}
 	var err error
-	l.Lock, err = o.controls.Look(ctx, r.Job.Name)
+	candidate.Lock, err = o.controls.Look(ctx, record.Job.Name)
 	if err != nil && isOutage(err) {
-		l.lost = true
-		l.err = err
-		return l
+		candidate.lost = true
+		candidate.err = err
+		return candidate
 	}
-	l.lost = immediate || !l.intended()
-	secondCheck := c.began.Sub(l.Since) >= alert.NextCheck
-	if l.lost && (immediate || secondCheck) {
-		return o.confirm(ctx, l)
+	candidate.lost = certain || !candidate.wasRetired()
+	secondCheck := c.began.Sub(candidate.Since) >= alert.NextCheck
+	if candidate.lost && (certain || secondCheck) {
+		return o.confirm(ctx, candidate)
 	}
-	return l
+	return candidate
 }
 
-// confirm applies an operator's closure, and marks the trigger as removed. If it returns, the ticks
-// during its absence then do not count as missed.
-func (o *Observer) confirm(ctx context.Context, l lostJob) lostJob {
-	j, _ := catalog.FromEntry(l.record.Job) // the schedule is not needed
+// explainLoss sets a candidate's Reason and Bypassed. The reason stays empty if nothing suggests an
+// accident; see [discovery.Loss].
+//
+// The loss is certain if the job is no longer listed, but its trigger still invokes the function. No
+// replacement or pause excuses such a loss.
+func (c *check) explainLoss(candidate lostJob) (_ lostJob, certain bool) {
+	record := candidate.record
+	if t, found := discovery.Bypassing(c.functions, record.Name(), record.Job.Name); found {
+		candidate.Reason = t.Name() + " still invokes the function, but now bypasses the lock, so runs can overlap and ignore a pause"
+		candidate.Bypassed = true
+		certain = !candidate.Remains
+	} else if record.HadTrigger() {
+		candidate.Reason, candidate.Bypassed = discovery.Loss(c.functions, record.Name(), record.Trigger)
+	}
+	return candidate, certain
+}
+
+// confirm records a loss in the job's monitoring state, and sets Confirmed if that succeeds. The job is
+// stored as disabled, so that the ticks until its trigger returns do not count as missed. The trigger
+// is marked as removed, unless an operator has closed the incident.
+func (o *Observer) confirm(ctx context.Context, lost lostJob) lostJob {
+	j, _ := catalog.FromEntry(lost.record.Job) // the schedule is not needed
 	j.Disabled = true
-	l.Lock = health.Lock(j, l.Lock, time.Now())
-	l.Reason += unfinishedTick(l.Lock)
+	lost.Lock = health.Lock(j, lost.Lock, time.Now())
+	lost.Reason += unfinishedTick(lost.Lock)
 	closure, err := o.triggerClosure(ctx, j.Spec.Name)
-	l.Closure = newClosure(closure, l.record, l.Since)
+	lost.Closure = newClosure(closure, lost.record, lost.Since)
 	if err == nil {
 		_, err = o.History.UpdateWatched(ctx, j.Spec.Name, func(stored history.Watched) history.Watched {
-			w := health.Watched(j, stored, l.Lock, time.Now())
+			w := health.Watched(j, stored, lost.Lock, time.Now())
 			w.Trigger = history.TriggerRemoved
-			if l.Closure != nil {
+			if lost.Closure != nil {
 				w.Trigger = ""
 			}
 			return w
 		})
 	}
-	l.Confirmed = err == nil
-	l.err = err
-	return l
+	lost.Confirmed = err == nil
+	lost.err = err
+	return lost
 }
 
-// replaced reports whether a new job with an enabled trigger has the lost job's function or trigger.
-func (c *check) replaced(l lostJob) bool {
-	old := l.record
+// replaced reports whether a discovered job with an enabled trigger has taken over the lost job's
+// function or trigger. That job must be new: it had no trigger at the last check, or it appeared after
+// the lost job and at most [replaceWindow] before the loss.
+func (c *check) replaced(lost lostJob) bool {
+	old := lost.record
 	return slices.ContainsFunc(c.Jobs, func(j catalog.Job) bool {
 		sameFunction := discovery.FunctionName(j.Name()) == discovery.FunctionName(old.Name())
 		sameTrigger := old.Trigger != "" && j.Trigger.Name() == old.Trigger
 		enabled := j.HasTrigger() && (!j.Disabled || j.OutsideDates)
 		unrelated := !sameFunction && !sameTrigger
-		if j.Label == "" || !enabled || unrelated {
+		inStack := j.Label == ""
+		if inStack || !enabled || unrelated {
 			return false
 		}
-		r := c.known[j.Spec.Name]
-		isNew := r.Seen > old.Seen && l.Since.Sub(time.UnixMilli(r.Seen)) <= replaceWindow
-		return isNew || !r.HadTrigger()
+		other := c.known[j.Spec.Name]
+		newer := other.Seen > old.Seen
+		recent := lost.Since.Sub(time.UnixMilli(other.Seen)) <= replaceWindow
+		return (newer && recent) || !other.HadTrigger()
 	})
 }
 
-// intended reports whether the job had already stopped for good when it lost its trigger.
-func (l lostJob) intended() bool {
-	r := l.record
-	reported := r.State == alert.Disabled || r.State == alert.Bypassed || r.Off
-	if reported && l.Remains { // only a lost job can be closed
+// wasRetired reports whether the job had already stopped for good when it lost its trigger, so that the
+// loss is no accident. It was paused indefinitely, past its last tick, or disabled without an alert.
+func (l lostJob) wasRetired() bool {
+	record := l.record
+	reportedOff := record.State == alert.Disabled || record.State == alert.Bypassed || record.Off
+	// The job is still listed and was reported as off. It must count as lost, because an operator can
+	// close only a lost job.
+	if reportedOff && l.Remains {
 		return false
 	}
-	p := l.Lock.Paused
-	pausedForGood := p != nil && p.Until.IsZero() && p.At.Before(l.Since)
-	disabledWithoutAlert := r.Job.Disabled && !reported
+	pause := l.Lock.Paused
+	pausedForGood := pause != nil && pause.Until.IsZero() && pause.At.Before(l.Since)
+	disabledWithoutAlert := record.Job.Disabled && !reportedOff
 	return pausedForGood || l.pastLastTick() || disabledWithoutAlert
 }
 
 // pastLastTick reports whether no tick was left before the schedule's end date. Scheduler can then
-// delete the schedule itself.
+// delete the schedule itself. It returns false if the schedule is invalid or has no end date.
 func (l lostJob) pastLastTick() bool {
 	j := l.record.Job
 	times, err := schedule.Parse(j.Schedule, j.TimeZone)
 	if err != nil || l.record.Ends == 0 {
 		return false
 	}
-	after := cmp.Or(l.Lock.Tick, l.Since)
+	after := cmp.Or(l.Lock.Tick, l.Since) // the last completed tick, or else the time of the loss
 	next := times.From(l.Lock.Tick).Next(after)
 	return next.IsZero() || next.UnixMilli() > l.record.Ends
 }
 
-// shareLost stores the list of lost jobs, so that the commands find them.
-func (o *Observer) shareLost(ctx context.Context, c *check) error {
-	d, installed := o.Jobs.(*installationJobs)
+// storeLost updates the stored list of lost jobs, so that the commands find them. It does nothing in a
+// stack's observer, or if the check could not read the known jobs.
+func (o *Observer) storeLost(ctx context.Context, c *check) error {
+	jobs, installed := o.Jobs.(*installationJobs)
 	if !installed || c.known == nil {
 		return nil
 	}
-	stored, err := ownitems.Get[[]catalog.Lost](ctx, d.items, catalog.LostKey)
+	stored, err := ownitems.Get[[]catalog.Lost](ctx, jobs.items, catalog.LostKey)
 	if err == nil {
 		if list := o.listLost(ctx, c, stored); !slices.Equal(list, stored) {
-			err = d.items.Set(ctx, catalog.LostKey, list)
+			err = jobs.items.Set(ctx, catalog.LostKey, list)
 		}
 	}
 	if err != nil {
@@ -203,17 +228,18 @@ func (o *Observer) shareLost(ctx context.Context, c *check) error {
 	return nil
 }
 
-// listLost returns the confirmed losses. It keeps the stored entry of a job that could not be examined.
+// listLost returns the confirmed losses that no operator has closed, up to [maxLostBytes]. A loss that
+// this check has not confirmed keeps its stored entry, if it has one.
 func (o *Observer) listLost(ctx context.Context, c *check, stored []catalog.Lost) (list []catalog.Lost) {
 	size := 0
 	for _, lock := range slices.Sorted(maps.Keys(c.lost)) {
-		l := c.lost[lock]
-		entry := catalog.Lost{Entry: l.record.Job, Reason: l.Reason, Bypassed: l.Bypassed}
-		i := slices.IndexFunc(stored, func(s catalog.Lost) bool { return s.Entry.Name == lock })
+		lost := c.lost[lock]
+		entry := catalog.Lost{Entry: lost.record.Job, Reason: lost.Reason, Bypassed: lost.Bypassed}
+		storedAt := slices.IndexFunc(stored, func(s catalog.Lost) bool { return s.Entry.Name == lock })
 		switch {
-		case !l.Confirmed && i >= 0:
-			entry = stored[i]
-		case !l.Confirmed, l.Closure != nil:
+		case !lost.Confirmed && storedAt >= 0:
+			entry = stored[storedAt]
+		case !lost.Confirmed, lost.Closure != nil:
 			continue
 		}
 		text, _ := json.Marshal(entry) // it has only strings and finite numbers

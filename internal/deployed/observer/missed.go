@@ -13,44 +13,45 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// recordEvidence updates a job's ledger with an event. A healthy tick costs one read of the monitoring
-// state, and no request for the lock.
-func (o *Observer) recordEvidence(ctx context.Context, d events.Detail) error {
-	e, relevant := health.EvidenceOf(d)
+// recordEvidence updates a job's ledger with an event that shows lost or completed work. A healthy tick
+// costs one read of the monitoring state, and no request for the lock.
+func (o *Observer) recordEvidence(ctx context.Context, event events.Detail) error {
+	evidence, relevant := health.EvidenceOf(event)
 	if !relevant {
 		return nil
 	}
-	var w history.Watched
-	if _, stackOnly := o.Jobs.(*stackJobs); !stackOnly { // the jobs of a stack catch up
+	var watched history.Watched
+	// The jobs of a stack catch up and miss no ticks, so their monitoring state is not needed.
+	if _, stackOnly := o.Jobs.(*stackJobs); !stackOnly {
 		var err error
-		w, err = o.History.Watched(ctx, e.Job)
+		watched, err = o.History.Watched(ctx, evidence.Job)
 		if err != nil {
 			return err
 		}
 	}
 	now := time.Now()
-	if !e.Matters(w, now) {
+	if !evidence.Matters(watched, now) {
 		return nil
 	}
-	tracksMissed := !w.Tracked.IsZero()
-	stored, err := o.Records.Ledger(ctx, e.Job, tracksMissed)
+	tracksMissed := !watched.Tracked.IsZero()
+	stored, err := o.Records.Ledger(ctx, evidence.Job, tracksMissed)
 	if err != nil {
 		return err
 	}
 	var found health.Records
-	found.Lock, err = o.controls.Look(ctx, e.Job)
+	found.Lock, err = o.controls.Look(ctx, evidence.Job)
 	if err != nil && isOutage(err) {
 		return err
 	}
-	found.History, err = o.readHistory(ctx, e.Job, e.Queries(stored, w, now))
+	found.History, err = o.readHistory(ctx, evidence.Job, evidence.Queries(stored, watched, now))
 	if err != nil {
 		return err
 	}
-	return o.Records.UpdateLedger(ctx, e.Job, stored, func(l health.Ledger) health.Ledger { return e.Apply(l, w, found, now) })
+	return o.Records.UpdateLedger(ctx, evidence.Job, stored, func(l health.Ledger) health.Ledger { return evidence.Apply(l, watched, found, now) })
 }
 
-// readHistory returns the results of all queries. An invalid entry ends its query without an error,
-// because it would fail every check until it expires.
+// readHistory returns the results of all queries. Only a failed request is an error. An invalid entry
+// just ends its query, because an error would fail every check until the entry expires.
 func (o *Observer) readHistory(ctx context.Context, job string, queries []history.Query) (entries []history.Entry, _ error) {
 	for _, q := range queries {
 		for e, err := range o.History.All(ctx, job, q) {
@@ -64,8 +65,9 @@ func (o *Observer) readHistory(ctx context.Context, job string, queries []histor
 	return entries, nil
 }
 
-// withLostWork completes the result of a full check with the evidence of the job's unfinished work, and
-// with its unreported gap.
+// withLostWork adds the job's stored evidence of lost work to the result of a full check. If the job
+// tracks missed ticks, it then updates the ledger. Otherwise it looks for an unreported gap. It reads
+// nothing in another check, or after an error.
 func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w history.Watched) polledJob {
 	p.Full = c.full
 	if !c.full || p.err != nil {
@@ -92,7 +94,7 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 	_, sendsMessages := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
 	queries := health.GapQueries(p.Lock, p.at)
 	mayAlert := sendsMessages && !p.Paused
-	hasOwnGap := queries != nil && p.job.Spec.After == ""
+	hasOwnGap := queries != nil && p.job.Spec.After == "" // see [alert.Observation.RecentNotices]
 	if mayAlert && hasOwnGap && c.known[name].AwaitsGap(p.Observation, p.at) {
 		entries, err := o.readHistory(ctx, name, queries)
 		if err != nil {
@@ -117,9 +119,9 @@ func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.L
 
 // logGap raises a job's own alarm if a completed tick has left a gap that no operator caused. The
 // line is not repeated, so the alarm clears by itself.
-func (o *Observer) logGap(ctx context.Context, d events.Detail) {
-	gap, is := d.(events.Gap)
-	if !is || !gap.To.Before(gap.Tick) {
+func (o *Observer) logGap(ctx context.Context, event events.Detail) {
+	gap, isGap := event.(events.Gap)
+	if !isGap || !gap.To.Before(gap.Tick) {
 		return
 	}
 	long, _ := o.Jobs.Long(ctx)
@@ -128,12 +130,13 @@ func (o *Observer) logGap(ctx context.Context, d events.Detail) {
 	}
 	lock, _ := o.controls.Look(ctx, gap.Job)
 	queries := health.GapQueries(lock, time.Now())
-	if queries == nil || lock.Gap.To.Sub(gap.To).Abs() >= time.Second { // a failed run also publishes its gap
+	// A failed run also publishes its gap, so ignore the event unless the lock has the same gap.
+	if queries == nil || lock.Gap.To.Sub(gap.To).Abs() >= time.Second {
 		return
 	}
-	w, _ := o.History.Watched(ctx, gap.Job)
+	watched, _ := o.History.Watched(ctx, gap.Job)
 	entries, _ := o.readHistory(ctx, gap.Job, queries)
-	if n, found := health.GapNotice(lock, w, entries); found {
-		o.Logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", gap.Job), slog.String("reason", n.Text))
+	if notice, found := health.GapNotice(lock, watched, entries); found {
+		o.Logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", gap.Job), slog.String("reason", notice.Text))
 	}
 }

@@ -10,7 +10,7 @@
 // # Long jobs after a deployment
 //
 // After a deployment of Go code, an image or a custom runtime, the observer cannot tell whether the
-// function still takes the lock. Code without the lock would repeat its work at each invocation.
+// functionOf still takes the lock. Code without the lock would repeat its work at each invocation.
 // These limits therefore apply until a run has acquired the lock:
 //
 //   - The observer does not start a tick that the trigger failed to deliver.
@@ -98,7 +98,13 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 	name := getenv("AWS_LAMBDA_FUNCTION_NAME")
 	config := history.Config{Table: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey, TTLAttribute: app.Locks.TTLAttribute()}
 	store, err := history.New(client, config)
-	evidence, _ := records.New(client, config) // it has the same error
+	if err != nil {
+		return nil, err
+	}
+	evidence, err := records.New(client, config)
+	if err != nil {
+		return nil, err
+	}
 	items := ownitems.Table{Client: client, Name: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey}
 	o := NewFromConfig(Config{
 		Locks: app.Locks, History: store, Records: evidence,
@@ -112,18 +118,22 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 		continues := getenv(installation.TagVariable) != ""
 		o.Jobs = newInstallationJobs(o.Jobs, app, items, name, continues)
 	}
-	if topic := getenv(installation.TopicVariable); topic != "" && err == nil {
+	if topic := getenv(installation.TopicVariable); topic != "" {
 		states := alert.Store{Table: items, Scope: name}
 		command := cmp.Or(getenv(installation.CommandVariable), "solotick")
 		publisher := alert.Topic{Client: sns.NewFromConfig(app.AWS), ARN: topic, Table: table, Command: command}
 		o.Alerts = Messages{Store: states, Publisher: publisher, events: newRouter(getenv, app, states, publisher)}
 
+		// Without per-job alarms, frequent jobs also get a shorter history.
 		config.Retention = history.FrequentRetention
-		frequent := &frequentJobs{others: store}
-		frequent.history, err = history.New(client, config)
+		shortLived, err := history.New(client, config)
+		if err != nil {
+			return nil, err
+		}
+		frequent := &frequentJobs{history: shortLived, others: store}
 		o.put = frequent.Put
 	}
-	return o, err
+	return o, nil
 }
 
 // Handle stores an event, or checks the jobs in an input such as
@@ -134,7 +144,8 @@ func (o *Observer) Handle(ctx context.Context, input json.RawMessage) error {
 	return o.handle(ctx, input, o.handleEvent)
 }
 
-// handle is like [Observer.Handle], but passes an event from the bus to onEvent.
+// handle is like [Observer.Handle], but passes an event from the bus to onEvent. Any input that is
+// neither a check nor a request for a test alert counts as such an event.
 func (o *Observer) handle(ctx context.Context, input json.RawMessage, onEvent func(context.Context, events.Envelope) error) error {
 	var request struct {
 		Overdue json.RawMessage
@@ -167,8 +178,8 @@ func (o *Observer) handleEvent(ctx context.Context, e events.Envelope) error {
 	return err
 }
 
-// OnEvent invokes the event's job again if needed, and stores the event in the history. Each step
-// runs even if the other fails.
+// OnEvent invokes the event's job again if needed, stores the event in the history, and updates the
+// job's monitoring state and ledger. Each step runs even if another fails.
 func (o *Observer) OnEvent(ctx context.Context, e events.Envelope) error {
 	o.Alerts.onEvent(ctx, o, e.Detail)
 	return errors.Join(
@@ -195,14 +206,15 @@ func (o *Observer) record(ctx context.Context, e events.Envelope) error {
 // action gets a new alert.
 func (o *Observer) recordControl(ctx context.Context, detail events.Detail) error {
 	d, ok := detail.(events.ControlChanged)
-	recorded := []events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}
-	if !ok || !slices.Contains(recorded, d.Control) {
+	relevant := []events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}
+	if !ok || !slices.Contains(relevant, d.Control) {
 		return nil
 	}
 	resumed := d.Control == events.ControlResume
+	// Events can arrive out of order, so both times only move forward.
 	_, err := o.History.UpdateWatched(ctx, d.Job, func(w history.Watched) history.Watched {
 		switch {
-		case w.Since.IsZero(): // the first poll sets it
+		case w.Since.IsZero(): // the job is not monitored yet, so leave the state to the first poll
 		case resumed && d.At.After(w.Since):
 			w.Since = d.At
 			w.Rests = false

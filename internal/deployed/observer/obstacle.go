@@ -16,10 +16,12 @@ import (
 // denial that an earlier release has stored, so it must not change.
 const deniedPrefix = "the observer is not allowed to invoke "
 
-// withFindings adds to a job's monitoring state when its alias was moved, and the reason that it
-// cannot be invoked. An empty reason ends an earlier denial.
+// withFindings adds two findings to a job's monitoring state: when its alias was moved, and the reason
+// that it cannot be invoked. An empty reason clears a stored denial, but no other obstacle. A reason
+// that is already in effect keeps its time.
 func withFindings(w history.Watched, j catalog.Job, lock control.State, reason string) history.Watched {
-	if j.MayIgnoreWrapper && !j.Modified.IsZero() && j.Deployed.After(j.Modified) {
+	aliasMoved := j.MayIgnoreWrapper && !j.Modified.IsZero() && j.Deployed.After(j.Modified)
+	if aliasMoved {
 		w.Deployed = j.Deployed.UTC().Truncate(time.Millisecond)
 	}
 	switch {
@@ -33,9 +35,9 @@ func withFindings(w history.Watched, j catalog.Job, lock control.State, reason s
 	return w
 }
 
-// share stores the result of [withFindings], so that `solotick status` and `solotick why` report what
-// the observer has found. Alerts do not depend on it, so an error is only logged.
-func (o *Observer) share(ctx context.Context, j catalog.Job, lock control.State, reason string) {
+// storeFindings stores the result of [withFindings], so that `solotick status` and `solotick why`
+// report what the observer has found. Alerts do not depend on it, so an error is only logged.
+func (o *Observer) storeFindings(ctx context.Context, j catalog.Job, lock control.State, reason string) {
 	_, err := o.History.UpdateWatched(ctx, j.Spec.Name, func(w history.Watched) history.Watched {
 		if w.Rhythm == "" { // only a full check starts monitoring
 			return w

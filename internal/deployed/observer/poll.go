@@ -52,13 +52,16 @@ type check struct {
 	long   func() (map[string]catalog.Job, error) // calls [Jobs.Long] at most once
 }
 
-// checkJobs handles an event from the observer's schedule. The list argument is the event's list
-// of jobs. A full check logs each overdue job and then a summary. One alarm fires on a "job
-// overdue" line, and another fires if the summary is missing.
+// checkJobs handles an event from the observer's schedule. The list argument is the event's list of
+// jobs. Only an invalid list or a failed full check returns an error.
+//
+// A full check logs each overdue job and then a summary. One alarm fires on a "job overdue" line, and
+// another fires if the summary is missing.
 func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) error {
 	var in overdue.Input
 	var names []string
 	err := json.Unmarshal(event, &in)
+	// A list of names fails to decode above, so the switch tests for it before it tests err.
 	onlyNames := len(in.Jobs) > 0 && json.Unmarshal(list, &names) == nil
 	lacksSchedule := slices.ContainsFunc(in.Jobs, func(j overdue.Job) bool { return j.Schedule == "" })
 	switch {
@@ -108,7 +111,8 @@ type polledJob struct {
 	err      error
 }
 
-// startCheck lists the jobs. The check is valid even after an error.
+// startCheck lists the jobs. The check is valid even after an error. It reads the long jobs only when a
+// caller first needs them.
 func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, error) {
 	began := time.Now()
 	listing, err := o.Jobs.List(ctx, in)
@@ -122,8 +126,9 @@ func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, er
 	return &check{Listing: listing, began: began, long: readLong}, err
 }
 
-// poll checks all jobs, and then resumes unfinished ticks and sends alerts. Each part runs even
-// if another part fails.
+// poll makes a full check: it reads all jobs, and then resumes unfinished ticks and sends alerts. Each
+// part runs even if another part fails. It logs the summary only if every part succeeded and discovery
+// keeps up, because a missing summary raises an alarm.
 func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 	c, listErr := o.startCheck(ctx, in)
 	known, loadErr := o.Alerts.Load(ctx)
@@ -139,8 +144,8 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 		}
 	}
 	counts, actErr := o.act(ctx, c)
-	shareErr := o.shareLost(ctx, c)
-	err := errors.Join(actErr, listErr, loadErr, lostErr, shareErr)
+	storeErr := o.storeLost(ctx, c)
+	err := errors.Join(actErr, listErr, loadErr, lostErr, storeErr)
 	if err == nil && !c.behind {
 		summary := append([]slog.Attr{slog.Int("jobs", len(c.polled))}, counts...)
 		o.Logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", summary...)
@@ -148,7 +153,8 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 	return err
 }
 
-// addMissing adds each known job that the listing may have missed. Any other unlisted job is lost or gone.
+// addMissing handles the known jobs that are neither listed nor lost. If discovery may have missed such
+// a job, it joins c.Jobs with its last known settings. Otherwise it joins c.gone.
 func (c *check) addMissing() {
 	missing := maps.Clone(c.known)
 	for _, j := range c.Jobs {
@@ -158,12 +164,12 @@ func (c *check) addMissing() {
 		delete(missing, lock)
 	}
 	byName := func(a, b alert.Record) int { return cmp.Compare(a.Name(), b.Name()) }
-	for _, r := range slices.SortedFunc(maps.Values(missing), byName) {
-		if c.unread(r.Name()) {
-			j, _ := catalog.FromEntry(r.Job) // a job with an invalid schedule is checked without one
-			c.Jobs = append(c.Jobs, r.WithDates(j))
+	for _, record := range slices.SortedFunc(maps.Values(missing), byName) {
+		if c.unread(record.Name()) {
+			j, _ := catalog.FromEntry(record.Job) // a job with an invalid schedule is checked without one
+			c.Jobs = append(c.Jobs, record.WithDates(j))
 		} else {
-			c.gone = append(c.gone, r)
+			c.gone = append(c.gone, record)
 		}
 	}
 }
@@ -171,14 +177,14 @@ func (c *check) addMissing() {
 // addUpstream completes the reports of the jobs that have After. If an upstream job could not be
 // read, the report is incomplete.
 func addUpstream(polled []polledJob) {
-	alone := map[string]health.Report{}
+	ownReports := map[string]health.Report{}
 	for _, p := range polled {
-		p.Unread = p.err
-		alone[p.job.Spec.Name] = p.Report
+		p.Unread = p.err // changes only the copy that downstream jobs look up
+		ownReports[p.job.Spec.Name] = p.Report
 	}
 	lookup := func(name string) (health.Report, bool) {
-		up, found := alone[name]
-		return up, found
+		report, found := ownReports[name]
+		return report, found
 	}
 	pipeline := health.Pipeline{Now: time.Now(), Lookup: lookup}
 	for i, p := range polled {
@@ -196,13 +202,14 @@ func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
 	errs := make([]error, len(jobs))
 	polled := wait.Each(jobs, concurrentChecks, func(i int, j catalog.Job) polledJob {
 		p := o.checkJob(ctx, c, j)
-		idle := p.err == nil && !p.assessed
+		idle := p.err == nil && !p.assessed // checkJob found no unfinished tick
 		if idle && j.Spec.After != "" {
 			err := o.resume(ctx, c, p)
-			_, errs[i] = o.split(ctx, j, err) // the full check alerts about the job's own error
+			_, errs[i] = o.separateJobError(ctx, j, err) // the full check alerts about the job's own error
 		}
 		return p
 	})
+	// Keep the jobs that have an unfinished tick or could not be read.
 	c.polled = slices.DeleteFunc(polled, func(p polledJob) bool { return p.Lock.Chain == nil && p.err == nil })
 	if len(c.polled) > 0 {
 		var loadErr error
@@ -213,7 +220,9 @@ func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
 	return errors.Join(append(errs, listErr)...)
 }
 
-// act resumes the jobs' unfinished ticks and sends alerts. It returns the counts for the summary.
+// act resumes the jobs' unfinished ticks and concurrently sends alerts. It then alerts about the jobs
+// that it could not resume. It returns the counts for the summary, and the errors that fail the whole
+// check.
 func (o *Observer) act(ctx context.Context, c *check) (counts []slog.Attr, alertErr error) {
 	var alerting sync.WaitGroup
 	// Send alerts only if the previously reported states are known. Otherwise every poll would
@@ -224,9 +233,9 @@ func (o *Observer) act(ctx context.Context, c *check) (counts []slog.Attr, alert
 	failures := make([]string, len(c.polled))
 	errs := wait.Each(c.polled, concurrentChecks, func(i int, p polledJob) error {
 		err := o.resume(ctx, c, p)
-		own, shared := o.split(ctx, p.job, err)
-		failures[i] = own
-		return errors.Join(p.err, shared)
+		jobFailure, checkErr := o.separateJobError(ctx, p.job, err)
+		failures[i] = jobFailure
+		return errors.Join(p.err, checkErr)
 	})
 	alerting.Wait()
 	lateErr := o.reportFailures(ctx, c, failures)
@@ -234,8 +243,11 @@ func (o *Observer) act(ctx context.Context, c *check) (counts []slog.Attr, alert
 	return counts, errors.Join(errs...)
 }
 
-// checkJob reads a job's state. Unless the check is full, it stores nothing and skips a job without
-// an unfinished tick.
+// checkJob reads a job's lock and monitoring state, and assesses its health. It returns an unassessed
+// result if an outage hides the lock, or if the check is not full and the job has no unfinished tick.
+//
+// A full check also updates the monitoring state and the ledger. Any check stores a new finding; see
+// [withFindings].
 func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polledJob {
 	j = c.schedules[j.Spec.Name].withDates(j)
 	p := polledJob{job: j, schedule: c.schedules[j.Spec.Name], at: time.Now()}
@@ -262,15 +274,18 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	}
 	p.Report = health.Assess(j, lock, watched, delivered, p.at)
 	p.assessed = true
+	// An idle trigger is off, but is not a problem to report.
 	if watched.Trigger != health.TriggerIdle {
 		p.Trigger = watched.Trigger
 	}
+	// A new finding can change the health, so store it and assess the job again.
 	denial := o.denial(ctx, c, p)
 	updated := withFindings(watched, j, lock, denial)
 	if p.err == nil && updated != watched {
-		o.share(ctx, j, lock, denial)
+		o.storeFindings(ctx, j, lock, denial)
 		p.Report = health.Assess(j, lock, updated, delivered, p.at)
 	}
+	// The observer starts an undelivered tick only if it knows that the schedule should have fired.
 	if p.err != nil || !p.schedule.fires {
 		p.Undelivered = time.Time{}
 	}
@@ -283,7 +298,7 @@ func (o *Observer) logJob(ctx context.Context, p polledJob) {
 	name := slog.String("job", p.job.Spec.Name)
 	state, _ := p.Problem(true)
 	switch {
-	case p.Paused && p.Disabled: // no line
+	case p.Paused && p.Disabled: // log nothing, because no tick is expected anyway
 	case p.Paused:
 		o.Logger.LogAttrs(ctx, slog.LevelInfo, "job paused", name, slog.String("by", p.Lock.Paused.By), slog.Time("paused_at", p.Lock.Paused.At))
 	case state == alert.Overdue:

@@ -16,24 +16,26 @@ import (
 
 // disappear returns the alert about a job that no longer exists, and the job's lock. The lock is zero
 // if it cannot be read. The alert explains how to keep the job's progress, in case it was renamed.
-func (o *Observer) disappear(ctx context.Context, c *check, r alert.Record) (alert.Record, control.State) {
-	r = r.Disappear()
-	old, _ := catalog.FromEntry(r.Job) // the schedule is not needed
-	lock, _ := o.controls.Look(ctx, r.Job.Name)
+func (o *Observer) disappear(ctx context.Context, c *check, record alert.Record) (alert.Record, control.State) {
+	record = record.Disappear()
+	old, _ := catalog.FromEntry(record.Job) // the schedule is not needed
+	lock, _ := o.controls.Look(ctx, record.Job.Name)
 	lock = health.Lock(old, lock, time.Now())
-	r.Reason += unfinishedTick(lock)
+	record.Reason += unfinishedTick(lock)
 	if lock.Tick.IsZero() { // the job has no progress to keep
-		return r, lock
+		return record, lock
 	}
-	next, found := c.successor(r)
+	// Only a job that catches up needs the old progress. Without a successor, the advice has a
+	// placeholder.
+	successor, found := c.successor(record)
 	switch {
-	case found && next.job.CatchesUp():
-		r = r.WithMove(health.MoveProgress(next.job.Name(), next.Lock, lock, next.at))
-		o.noteReplaced(ctx, next.job.Spec.Name, r.Job.Name)
+	case found && successor.job.CatchesUp():
+		record = record.WithMove(health.MoveProgress(successor.job.Name(), successor.Lock, lock, successor.at))
+		o.noteReplaced(ctx, successor.job.Spec.Name, record.Job.Name)
 	case !found && old.CatchesUp():
-		r = r.WithMove(health.MoveProgress("NEW_JOB", control.State{}, lock, time.Now()))
+		record = record.WithMove(health.MoveProgress("NEW_JOB", control.State{}, lock, time.Now()))
 	}
-	return r, lock
+	return record, lock
 }
 
 // unfinishedTick returns a clause about the unfinished tick of a job without a trigger, or "".
@@ -44,7 +46,9 @@ func unfinishedTick(lock control.State) string {
 	return "; tick " + lock.Chain.Tick.UTC().Format(time.RFC3339) + " is unfinished, and continues only if you restore the trigger and its input, or copy the progress"
 }
 
-// successor returns the only new job that has the function of a removed job, or else its schedule.
+// successor returns the job that a removed job was probably renamed to: the only new job with the same
+// function, or else the only new job with the same schedule. A job is new if it is unknown or has
+// completed no tick.
 func (c *check) successor(gone alert.Record) (polledJob, bool) {
 	sameFunction := func(j catalog.Job) bool {
 		return discovery.FunctionName(j.Name()) == discovery.FunctionName(gone.Name())
@@ -66,7 +70,8 @@ func (c *check) successor(gone alert.Record) (polledJob, bool) {
 	return polledJob{}, false
 }
 
-// noteReplaced lets `solotick why` find a job's earlier lock.
+// noteReplaced stores that the job with this lock replaces the old lock, so that `solotick why` finds
+// it. An error is only logged.
 func (o *Observer) noteReplaced(ctx context.Context, lock, old string) {
 	_, err := o.History.UpdateWatched(ctx, lock, func(w history.Watched) history.Watched {
 		if w.Rhythm != "" { // a job without a schedule has no monitoring state

@@ -26,15 +26,15 @@ type frequency struct {
 
 // Put is like [history.Store.Put].
 func (f *frequentJobs) Put(ctx context.Context, e events.Envelope) (kept bool, _ error) {
-	if f.selects(ctx, e.Detail) {
+	if f.isFrequentRun(ctx, e.Detail) {
 		return f.history.Put(ctx, e)
 	}
 	return f.others.Put(ctx, e)
 }
 
-// selects reports whether d belongs to a run of a frequent job. If the schedule cannot be read,
-// the event gets the full retention.
-func (f *frequentJobs) selects(ctx context.Context, d events.Detail) bool {
+// isFrequentRun reports whether d belongs to a run of a frequent job. If the monitoring state cannot be
+// read, it returns false, so the event gets the full retention. Either result is cached for an hour.
+func (f *frequentJobs) isFrequentRun(ctx context.Context, d events.Detail) bool {
 	if d.DetailType() == events.TypeControlChanged || d.DetailType() == events.TypeGap {
 		return false
 	}
@@ -59,6 +59,7 @@ func isFrequent(spec job.Spec, now time.Time) bool {
 		return false
 	}
 	const maxInfrequent = int(week / (10 * time.Minute)) // ticks in a week
+	// The job is frequent if one tick more than the maximum still falls within the week.
 	tick := now
 	for range maxInfrequent + 1 {
 		tick = s.Next(tick)

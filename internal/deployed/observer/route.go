@@ -56,6 +56,7 @@ type router struct {
 	published   publishedMark
 }
 
+// newRouter returns nil if the observer has no bus for alert events.
 func newRouter(getenv func(string) string, app *wiring.App, states alert.Store, topic alert.Topic) *router {
 	bus := getenv(installation.AlertBusVariable)
 	if bus == "" {
@@ -91,13 +92,14 @@ func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (r
 	origin := r.origin(ctx)
 	resolved, reopened := c.abandoned(incidents)
 	updates = append(updates, resolved...)
+	// Write only the incidents that an update changes.
 	updates = slices.DeleteFunc(updates, func(u alert.Update) bool {
 		_, changed := origin.Apply(incidents[u.After.Job.Name], u)
 		return !changed
 	})
 	errs := writeEach(ctx, updates, func(u alert.Update) error {
 		lock := u.After.Job.Name
-		u.Function = c.function(u.After)
+		u.Function = c.functionOf(u.After)
 		apply := func(in alert.Incident) (alert.Incident, bool) { return origin.Apply(in, u) }
 		return r.incidents.Change(ctx, lock, incidents[lock], apply)
 	})
@@ -109,7 +111,8 @@ func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (r
 }
 
 // abandoned handles the open incidents of jobs that have neither a listing nor a record. If the job's
-// trigger still bypasses the lock, it returns a record for the job. Otherwise it resolves the incident.
+// trigger still bypasses the lock, it returns a record for the job. Otherwise it returns an update that
+// resolves the incident. Only a full check can tell that a job is not listed.
 func (c *check) abandoned(incidents map[string]alert.Incident) (resolved []alert.Update, reopened []alert.Record) {
 	if !c.full {
 		return nil, nil
@@ -118,22 +121,22 @@ func (c *check) abandoned(incidents map[string]alert.Incident) (resolved []alert
 	for _, j := range c.Jobs {
 		delete(unlisted, j.Spec.Name)
 	}
-	for lock, in := range unlisted {
+	for lock, incident := range unlisted {
 		_, known := c.known[lock]
-		if known || !in.Open || c.unread(in.Record.Name()) {
+		if known || !incident.Open || c.unread(incident.Record.Name()) {
 			continue
 		}
-		if _, bypassed := discovery.Bypassing(c.functions, in.Record.Name(), lock); bypassed {
-			reopened = append(reopened, in.Reopen())
+		if _, bypassed := discovery.Bypassing(c.functions, incident.Record.Name(), lock); bypassed {
+			reopened = append(reopened, incident.Reopen())
 		} else {
-			resolved = append(resolved, alert.Update{Before: in.Record, After: in.Record.Disappear(), Alerts: true, At: time.Now()})
+			resolved = append(resolved, alert.Update{Before: incident.Record, After: incident.Record.Disappear(), Alerts: true, At: time.Now()})
 		}
 	}
 	return resolved, reopened
 }
 
-// function returns the name of a job's function, or "" if it is unknown.
-func (c *check) function(r alert.Record) string {
+// functionOf returns the name of a job's function, or "" if it is unknown.
+func (c *check) functionOf(r alert.Record) string {
 	if r.Job.Label != "" { // a discovered job is named after its function
 		return discovery.FunctionName(r.Job.Label)
 	}
@@ -146,7 +149,8 @@ func (c *check) function(r alert.Record) string {
 }
 
 // flush publishes the queued events, oldest first, and deletes idle incidents. It logs any error, but
-// returns only the error of an event that has waited for [stuckAfter], on a route that has worked before.
+// returns only the error of an event that has waited for [stuckAfter]. Even that error is dropped if
+// the observer has never published an event; see [publishedMark].
 func (r *router) flush(ctx context.Context) error {
 	if r == nil {
 		return nil
@@ -156,7 +160,7 @@ func (r *router) flush(ctx context.Context) error {
 		f.limit = min(f.limit, time.Until(deadline)/2)
 	}
 	pending, err := r.pending(ctx)
-	if len(pending) > 0 {
+	if len(pending) > 0 { // take the turn only if there is work
 		err = r.incidents.Exclusively(ctx, f.handleAll)
 	}
 	if err != nil {
@@ -172,12 +176,12 @@ func (r *router) flush(ctx context.Context) error {
 func (r *router) pending(ctx context.Context) ([]alert.Incident, error) {
 	incidents, err := r.incidents.Load(ctx)
 	var due, idle []alert.Incident
-	for _, in := range incidents {
+	for _, incident := range incidents {
 		now := time.Now()
-		if len(in.Due(now)) > 0 {
-			due = append(due, in)
-		} else if in.Idle(now) {
-			idle = append(idle, in)
+		if len(incident.Due(now)) > 0 {
+			due = append(due, incident)
+		} else if incident.Idle(now) {
+			idle = append(idle, incident)
 		}
 	}
 	slices.SortFunc(due, func(a, b alert.Incident) int { return a.Unsent[0].At.Compare(b.Unsent[0].At) })
@@ -193,13 +197,13 @@ type flush struct {
 	stuck                    error        // the first error of an incident whose oldest event has waited for [stuckAfter]
 }
 
-// handleAll handles the pending incidents, and returns the first error. It reads them again, because
-// another check may have published some before this check got its turn.
+// handleAll handles the pending incidents, sets f.stuck and returns the first error. It reads the
+// incidents again, because another check may have published some before this check got its turn.
 func (f *flush) handleAll(ctx context.Context) error {
 	pending, loadErr := f.pending(ctx)
-	errs := wait.Each(pending, concurrentChecks, func(i int, in alert.Incident) error { return f.handle(ctx, i, in) })
-	for i, in := range pending {
-		if len(in.Unsent) > 0 && time.Since(in.Unsent[0].At) > stuckAfter {
+	errs := wait.Each(pending, concurrentChecks, func(i int, incident alert.Incident) error { return f.handle(ctx, i, incident) })
+	for i, incident := range pending {
+		if len(incident.Unsent) > 0 && time.Since(incident.Unsent[0].At) > stuckAfter {
 			f.stuck = cmp.Or(f.stuck, errs[i])
 		}
 	}
@@ -207,31 +211,35 @@ func (f *flush) handleAll(ctx context.Context) error {
 	return cmp.Or(errs...)
 }
 
-// handle publishes the due events of the incident with index i, or deletes the incident if it is idle.
-// If the flush is out of time or the bus keeps failing, it leaves the incident to the next check.
-func (f *flush) handle(ctx context.Context, i int, in alert.Incident) error {
-	start := max(time.Duration(i)*publishInterval, time.Since(f.began))
-	if start > f.limit || f.busFailures.Load() >= maxRouteFailures {
+// handle publishes an incident's due events, or deletes the incident if it is idle. The incident's
+// position in the flush sets its earliest start, which paces the requests.
+//
+// It leaves the incident to the next check if the flush is out of time or the bus keeps failing. It
+// also does so if the tag cannot be read, for up to [tagPatience], unless the read was denied.
+func (f *flush) handle(ctx context.Context, position int, incident alert.Incident) error {
+	startOffset := max(time.Duration(position)*publishInterval, time.Since(f.began))
+	if startOffset > f.limit || f.busFailures.Load() >= maxRouteFailures {
 		return nil
 	}
-	wait.For(ctx, start-time.Since(f.began)) // the next request reports a cancellation
-	due := in.Due(time.Now())
+	wait.For(ctx, startOffset-time.Since(f.began)) // the next request reports a cancellation
+	due := incident.Due(time.Now())
 	if len(due) == 0 {
-		return f.incidents.Delete(ctx, in)
+		return f.incidents.Delete(ctx, incident)
 	}
-	tag, err := f.tagOf(ctx, in)
+	tag, err := f.tagOf(ctx, incident)
 	if err != nil {
-		mayWait := in.TagFailed == 0 || time.Since(time.UnixMilli(in.TagFailed)) < tagPatience
-		if !awserr.HasCode(err, denied) && mayWait {
-			saveErr := f.incidents.Change(ctx, in.Record.Job.Name, in, withTagFailure)
+		mayWait := incident.TagFailed == 0 || time.Since(time.UnixMilli(incident.TagFailed)) < tagPatience
+		if !awserr.HasCode(err, accessDenied) && mayWait {
+			saveErr := f.incidents.Change(ctx, incident.Record.Job.Name, incident, withTagFailure)
 			return errors.Join(err, saveErr)
 		}
-		f.logger.LogAttrs(ctx, slog.LevelWarn, "alert event has no tag", slog.String("job", in.Record.Name()), slog.String("error", err.Error()))
+		f.logger.LogAttrs(ctx, slog.LevelWarn, "alert event has no tag", slog.String("job", incident.Record.Name()), slog.String("error", err.Error()))
 	}
-	return f.publish(ctx, in, due, tag)
+	return f.publish(ctx, incident, due, tag)
 }
 
-// withTagFailure stores the time of an incident's first failure to read its tag.
+// withTagFailure sets the time of an incident's first failure to read its tag. A later failure changes
+// nothing.
 func withTagFailure(in alert.Incident) (_ alert.Incident, changed bool) {
 	if in.TagFailed != 0 {
 		return in, false
@@ -255,7 +263,9 @@ func (f *flush) publish(ctx context.Context, in alert.Incident, due []alert.Even
 	return errors.Join(putErr, saveErr)
 }
 
-// tagOf returns the tag of an incident's first trigger, or else reads the tag of its function.
+// tagOf returns the tag that an incident's first trigger event had, or else reads the tag of its
+// function. After [maxRouteFailures] consecutive failures, it fails without a request. A denied read
+// does not count toward that limit.
 func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 	switch {
 	case in.Tag != nil:
@@ -266,7 +276,7 @@ func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 		return "", errors.New("tags not read after repeated failures of lambda:ListTags")
 	}
 	tag, err := f.readTag(ctx, in.Function)
-	if awserr.HasCode(err, denied) { // waiting would not help, and another function may be readable
+	if awserr.HasCode(err, accessDenied) { // waiting would not help, and another function may be readable
 		return "", err
 	}
 	countFailure(&f.tagFailures, err)
@@ -282,8 +292,8 @@ func countFailure(failures *atomic.Int32, err error) {
 	}
 }
 
-// readTag returns "" if the function has no such tag or no longer exists. It prefers the exact key,
-// and otherwise ignores the key's case.
+// readTag returns the value of a function's routing tag, or "" if the function has no such tag or no
+// longer exists. It prefers the exact key, and otherwise ignores the key's case.
 func (r *router) readTag(ctx context.Context, function string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
 	defer cancel()

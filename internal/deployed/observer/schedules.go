@@ -64,10 +64,11 @@ func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[str
 	return states
 }
 
-// readSchedule returns the state of a job's schedule. The state is unknown if the schedule was
-// disabled within deploymentLag.
+// readSchedule returns the state of a job's schedule: removed, outside its dates, enabled or disabled.
+// The state is unknown if the schedule was disabled within [deploymentLag], because a deployment may be
+// in progress.
 func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, name string) (scheduleState, error) {
-	s, err := client.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &name})
+	out, err := client.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &name})
 	if _, removed := errors.AsType[*types.ResourceNotFoundException](err); removed {
 		return scheduleState{read: true, off: history.TriggerRemoved}, nil
 	}
@@ -75,16 +76,16 @@ func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, 
 		return scheduleState{}, err
 	}
 	now := time.Now()
-	function := aws.ToString(cmp.Or(s.Target, &types.Target{}).Arn)
-	if discovery.OutsideDates(s, now) {
-		return scheduleState{read: true, outsideDates: true, ends: aws.ToTime(s.EndDate), function: function}, nil
+	function := aws.ToString(cmp.Or(out.Target, &types.Target{}).Arn)
+	if discovery.OutsideDates(out, now) {
+		return scheduleState{read: true, outsideDates: true, ends: aws.ToTime(out.EndDate), function: function}, nil
 	}
-	if s.State == types.ScheduleStateEnabled {
-		sameZone := cmp.Or(aws.ToString(s.ScheduleExpressionTimezone), "UTC") == cmp.Or(j.TimeZone, "UTC")
-		sameExpression := aws.ToString(s.ScheduleExpression) == j.Schedule
+	if out.State == types.ScheduleStateEnabled {
+		sameZone := cmp.Or(aws.ToString(out.ScheduleExpressionTimezone), "UTC") == cmp.Or(j.TimeZone, "UTC")
+		sameExpression := aws.ToString(out.ScheduleExpression) == j.Schedule
 		return scheduleState{read: true, fires: sameZone && sameExpression, function: function}, nil
 	}
-	if now.Sub(aws.ToTime(s.LastModificationDate)) < deploymentLag {
+	if now.Sub(aws.ToTime(out.LastModificationDate)) < deploymentLag {
 		return scheduleState{}, nil
 	}
 	return scheduleState{read: true, off: history.TriggerDisabled, function: function}, nil
@@ -99,7 +100,9 @@ func (s scheduleState) withDates(j catalog.Job) catalog.Job {
 	return j
 }
 
-// triggerOff returns the next value of [history.Watched.Trigger] for a job.
+// triggerOff returns the next value of [history.Watched.Trigger] for a job. It is "" if the trigger is
+// on, or if it is off on purpose. A discovered job gets another value only if its trigger was turned
+// off and no operator has closed the incident.
 func triggerOff(p polledJob, stored history.Watched) string {
 	if p.job.Origin != catalog.Installation {
 		return stackTriggerOff(p, stored)
@@ -110,11 +113,12 @@ func triggerOff(p polledJob, stored history.Watched) string {
 	return ""
 }
 
-// stackTriggerOff is [triggerOff] for a job of a stack.
+// stackTriggerOff is [triggerOff] for a job of a stack. It returns [health.TriggerIdle] for a schedule
+// that is off without being a problem, and the stored value if nothing new is known.
 func stackTriggerOff(p polledJob, stored history.Watched) string {
 	staysClosed := p.schedule.off != "" && stored.Trigger == health.TriggerIdle
 	switch {
-	case p.job.Disabled:
+	case p.job.Disabled: // the stack was deployed that way
 		return ""
 	case p.Closure != nil, staysClosed:
 		return health.TriggerIdle
@@ -138,6 +142,7 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 	if !c.full {
 		return o.History.Watched(ctx, name)
 	}
+	// An operator can close the incident only of a trigger that is off.
 	var closure *health.Closure
 	if p.job.Disabled || p.job.OutsideDates || p.schedule.off != "" {
 		var err error
@@ -147,6 +152,7 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 		}
 	}
 	return o.History.UpdateWatched(ctx, name, func(stored history.Watched) history.Watched {
+		// The trigger went off just now, unless an earlier check has recorded that.
 		offSince := p.at
 		if stored.Rhythm == overdue.Disabled {
 			offSince = stored.Changed
@@ -155,6 +161,7 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 		j := p.job
 		off := triggerOff(*p, stored)
 		j.Disabled = j.Disabled || off != ""
+		// A schedule that has ended counts as enabled while its last ticks can still become overdue.
 		if p.Closure == nil && health.AwaitsLastTick(j, p.Lock, stored, p.at) {
 			j.Disabled = false
 		}
@@ -174,16 +181,18 @@ func (o *Observer) triggerClosure(ctx context.Context, lock string) (*health.Clo
 	return nil, err
 }
 
-// newClosure returns nil if a closure was applied before, or belongs to an earlier time in which the
-// trigger was off. An operator can close the incident shortly before a check finds the trigger off.
-func newClosure(c *health.Closure, r alert.Record, offSince time.Time) *health.Closure {
-	if c == nil {
+// newClosure returns the closure if it is new, and otherwise nil. It is not new if the record has
+// already applied it, or if it belongs to an earlier period in which the trigger was off. It may
+// precede offSince by two checks, because an operator can close the incident before a check finds the
+// trigger off.
+func newClosure(closure *health.Closure, record alert.Record, offSince time.Time) *health.Closure {
+	if closure == nil {
 		return nil
 	}
-	applied := c.At.UnixMilli() <= r.Closed
-	tooEarly := offSince.Sub(c.At) > 2*overdue.Every
+	applied := closure.At.UnixMilli() <= record.Closed
+	tooEarly := offSince.Sub(closure.At) > 2*overdue.Every
 	if applied || tooEarly {
 		return nil
 	}
-	return c
+	return closure
 }

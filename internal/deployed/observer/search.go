@@ -45,6 +45,8 @@ func (d *installationJobs) continueDiscovery(ctx context.Context) (discovery.Res
 	return found, err
 }
 
+// search runs discovery for at most [discoveryTimeout]. A canary's observer searches only the canary's
+// functions.
 func (d *installationJobs) search(ctx context.Context, q discovery.Query, from discovery.Position) (discovery.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
@@ -66,7 +68,8 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 	}
 	// The next poll reports a lock that cannot be read, and continues its job.
 	lock, _ := control.New(d.app.Locks).Look(ctx, name)
-	if lock.Chain == nil || !strings.Contains(name, ":function:") {
+	namedAfterFunction := strings.Contains(name, ":function:")
+	if lock.Chain == nil || !namedAfterFunction {
 		return catalog.Job{}, false, nil
 	}
 	stored, err := d.load(ctx) // another instance may have found the job
@@ -84,43 +87,44 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 func (d *installationJobs) searchFor(ctx context.Context, lock string, stored map[string]catalog.Job) (_ catalog.Job, found bool, _ error) {
 	value, _ := d.searched.Load(lock)
 	lastSearch, _ := value.(time.Time)
-	now := time.Now().Round(0)
-	if now.Sub(lastSearch) < overdue.Every {
+	began := time.Now().Round(0)
+	if began.Sub(lastSearch) < overdue.Every {
 		return catalog.Job{}, false, nil
 	}
-	turn := d.key + "#search"
-	end := now.Add(discoveryTimeout)
-	taken, err := d.items.TakeTurn(ctx, turn, "value", now, end)
+	turnKey := d.key + "#search"
+	turnEnd := began.Add(discoveryTimeout)
+	taken, err := d.items.TakeTurn(ctx, turnKey, "value", began, turnEnd)
 	if !taken {
 		return catalog.Job{}, false, err
 	}
 	added, err := d.addNew(ctx, stored, discovery.FunctionName(lock))
-	// Leave a pause as long as the search. If this request fails, the turn expires.
-	pause := time.Since(now)
-	_, _ = d.items.TakeTurn(ctx, turn, "value", end, time.Now().Add(pause))
+	// Move the end of the turn, so that no instance searches for as long as this search took. If this
+	// request fails, the turn expires at turnEnd.
+	pause := time.Since(began)
+	_, _ = d.items.TakeTurn(ctx, turnKey, "value", turnEnd, time.Now().Add(pause))
 	for _, j := range added {
 		if j.Spec.Name == lock {
 			return j, true, err
 		}
 	}
-	if err == nil {
-		d.searched.Store(lock, now)
+	if err == nil { // a failed search may be repeated sooner
+		d.searched.Store(lock, began)
 	}
 	return catalog.Job{}, false, err
 }
 
-// addNew stores and returns the new long jobs. Of the functions that already have a stored job, it
-// reads the schedules and aliases only for the named one.
+// addNew searches for long jobs that are not stored yet, and stores and returns them. To save requests,
+// it skips the functions that have a stored job or no FinishWithin, except for the named function.
 func (d *installationJobs) addNew(ctx context.Context, stored map[string]catalog.Job, function string) ([]catalog.Job, error) {
-	known := map[string]bool{}
+	hasStoredJob := map[string]bool{}
 	for _, j := range stored {
-		known[discovery.FunctionName(j.Function)] = true
+		hasStoredJob[discovery.FunctionName(j.Function)] = true
 	}
 	skip := func(f *discovery.Function) bool {
-		return f.Name != function && (known[f.Name] || f.Config.Settings.FinishWithin == 0)
+		return f.Name != function && (hasStoredJob[f.Name] || f.Config.Settings.FinishWithin == 0)
 	}
 	found, searchErr := d.search(ctx, discovery.Query{Skip: skip}, nil)
-	added := slices.DeleteFunc(resolve(found.Functions), func(j catalog.Job) bool {
+	added := slices.DeleteFunc(discoveredJobs(found.Functions), func(j catalog.Job) bool {
 		_, exists := stored[j.Spec.Name]
 		return exists || !isLong(j)
 	})

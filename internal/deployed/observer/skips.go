@@ -16,9 +16,11 @@ func (o *Observer) skippedEarlierToday(ctx context.Context, r events.RunEnded) b
 		return false
 	}
 	for _, item := range r.Skipped {
-		day := item.Tick.Truncate(24 * time.Hour)
+		midnight := item.Tick.Truncate(24 * time.Hour)
 		earlierToday := func(other events.SkippedItem) bool {
-			return other.Key == item.Key && other.Tick.Before(item.Tick) && !other.Tick.Before(day)
+			earlier := other.Tick.Before(item.Tick)
+			today := !other.Tick.Before(midnight)
+			return other.Key == item.Key && earlier && today
 		}
 		if !slices.ContainsFunc(lock.Skipped, earlierToday) {
 			return false

@@ -33,8 +33,9 @@ func (l *longJobs) set(jobs map[string]catalog.Job) {
 	l.Store(&cachedJobs{byName: jobs, read: time.Now().Round(0)}) // the monotonic clock may stop while Lambda freezes the process
 }
 
-// get calls read if the jobs are older than [manifestLifetime]. If they cannot be refreshed, it
-// returns the previous copy, so that an outage does not interrupt running jobs.
+// get returns the cached jobs, and first calls read if they are older than [manifestLifetime]. If read
+// fails, it keeps the previous copy for another lifetime, so that an outage does not interrupt running
+// jobs. It returns the error only if it has no copy.
 func (l *longJobs) get(ctx context.Context, logger *slog.Logger, read func(context.Context) (map[string]catalog.Job, error)) (map[string]catalog.Job, error) {
 	last := l.Load()
 	if last != nil && time.Since(last.read) < manifestLifetime {
@@ -74,8 +75,10 @@ func newStackJobs(app *wiring.App, path, observer string) *stackJobs {
 	}
 }
 
-// List implements [Jobs]. A job with an invalid schedule gets a Problem.
-func (s *stackJobs) List(ctx context.Context, in overdue.Input) (l Listing, err error) {
+// List implements [Jobs]. It returns the jobs in the input, and in a full check also the states of
+// their schedules. A job with an invalid schedule gets a Problem. An entry without a name is omitted,
+// and its error is returned.
+func (s *stackJobs) List(ctx context.Context, in overdue.Input) (listing Listing, err error) {
 	for _, entry := range in.Jobs {
 		j, invalid := catalog.FromEntry(entry)
 		if entry.Name == "" { // no alert could name the job
@@ -85,15 +88,15 @@ func (s *stackJobs) List(ctx context.Context, in overdue.Input) (l Listing, err 
 		if invalid != nil {
 			j.Problem = "missed ticks cannot be detected: " + invalid.Error()
 		}
-		l.Jobs = append(l.Jobs, j)
+		listing.Jobs = append(listing.Jobs, j)
 	}
 	if in.Full() {
-		l.schedules = s.readSchedules(ctx, in)
+		listing.schedules = s.readSchedules(ctx, in)
 	}
-	return l, err
+	return listing, err
 }
 
-// Long implements [Jobs].
+// Long implements [Jobs]. A stack without a manifest path has no long jobs.
 func (s *stackJobs) Long(ctx context.Context) (jobs map[string]catalog.Job, err error) {
 	if s.path == "" {
 		return jobs, nil
@@ -124,7 +127,7 @@ func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, e
 			}
 		}
 	}
-	if len(all) == 0 && s.long.Load() == nil {
+	if len(all) == 0 && s.long.Load() == nil { // no manifest now, and none cached
 		// A new stack creates its manifest last, so there are no jobs yet.
 		s.app.Logger.LogAttrs(ctx, slog.LevelWarn, "manifest not found", slog.String("path", s.path))
 		return map[string]catalog.Job{}, nil

@@ -11,20 +11,20 @@ import (
 
 const probeTimeout = 10 * time.Second
 
-// probeTable follows up an error of the installation's observer. It logs the line that raises the
-// table's alarm, unless it can write and read an item of its own. The error itself proves nothing,
-// because DynamoDB can throttle a single job's key.
+// probeTable tests the lock table after an error of the installation's observer, by writing and reading
+// an item. If that fails, it logs the line that raises the table's alarm. The first error alone proves
+// nothing, because DynamoDB can throttle a single job's key.
 func (o *Observer) probeTable(ctx context.Context) {
-	d, installed := o.Jobs.(*installationJobs)
+	jobs, installed := o.Jobs.(*installationJobs)
 	if !installed {
 		return
 	}
-	probe, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeTimeout)
+	probeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeTimeout)
 	defer cancel()
-	key := d.positionKey + "#probe"
-	err := d.items.Set(probe, key, true)
+	key := jobs.positionKey + "#probe"
+	err := jobs.items.Set(probeCtx, key, true)
 	if err == nil {
-		_, err = ownitems.Get[bool](probe, d.items, key)
+		_, err = ownitems.Get[bool](probeCtx, jobs.items, key)
 	}
 	if err != nil {
 		const message = installation.TableFailure
