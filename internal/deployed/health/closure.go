@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/solotick/solotick/internal/base/phase"
 )
 
 // A Closure is an operator's statement that some work needs no run. Its JSON is stored, so fields may
@@ -130,6 +132,27 @@ func (r Report) NewClosure(first, last time.Time) Closure {
 		c.Last = newestClosable
 	}
 	return c
+}
+
+// RunningTick returns the tick of the run in progress, if a closure names it. A closure does not stop that run.
+func (r Report) RunningTick(c Closure) (_ time.Time, found bool) {
+	tick := LastRun(r.Lock).Tick
+	return tick, Holder(r.Lock, r.at) == phase.Live && c.names(tick)
+}
+
+// RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. Runs do not read
+// closures, so only a skip or a later completion makes the lock reject that tick.
+func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
+	var newest time.Time
+	if run := r.retriedRun(r.at); run != nil && c.names(run.Tick) {
+		newest = run.Tick
+	}
+	lastMinute := c.Last.Truncate(time.Minute)
+	lastMayArrive := lastMinute.After(r.Lock.Tick) && c.Last.After(r.outOfTime())
+	if lastMayArrive && newest.Before(lastMinute) { // the lock item does not show the second of that tick
+		newest = c.end().Truncate(time.Second)
+	}
+	return newest, newest.After(r.Lock.Tick)
 }
 
 // The errors of [Report.CheckClose].

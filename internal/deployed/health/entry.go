@@ -58,9 +58,14 @@ type Entry struct {
 	Items      []events.SkippedItem
 	Unrecorded int // the number of further skipped items, whose keys only the log has
 
+	// Earlier holds the due times just before an open tick that are neither completed nor listed yet. The
+	// lock item keeps only the last run, so their failures are unknown until their retries have ended.
+	Earlier MissedTicks
+
 	Remedy Remedy
 
-	ticksUnknown bool // each tick of a gap needs its own run, but their schedule is unknown
+	done         time.Time // the job's last completed tick
+	ticksUnknown bool      // each tick of a gap needs its own run, but their schedule is unknown
 }
 
 // Action is what a [Remedy] does.
@@ -118,6 +123,13 @@ func (e Entry) Includes(tick time.Time) bool {
 	default:
 		return !tick.Before(e.First) && !tick.After(e.Last)
 	}
+}
+
+// mayBeHandled reports whether the entry is one tick's skipped items, which a later tick or its retry may
+// have handled. The lock item does not record which keys a run has handled.
+func (e Entry) mayBeHandled() bool {
+	retriesOneTick := e.Kind == KindSkippedItems && e.Remedy.Action == RetrySkipped && e.Count == 1
+	return retriesOneTick && e.done.After(e.Last)
 }
 
 // Ticks returns the due times of missed ticks, oldest first. They can belong to an earlier schedule.

@@ -133,6 +133,7 @@ func (r Report) lacksCopy(e Entry) bool {
 // that has run after all, and makes a remedy of a paused job require the end of the pause.
 func (r Report) withCircumstances(e Entry) Entry {
 	e.Closable = r.closable(e.Last)
+	e.done = r.Lock.Tick
 	if e.Open && e.Count == 1 && r.ranUnrecorded(e) {
 		e.Ran = true
 		e.Remedy = Remedy{}
@@ -225,6 +226,9 @@ func (r Report) missedEntries() (entries []Entry) {
 			if tick := LastRun(r.Lock).Tick; m.Includes(tick) { // prefer the delivered tick to its due time
 				e.Remedy.First, e.Remedy.Last = tick, tick
 			}
+		}
+		if e.Open && newest && !m.Expected {
+			e.Earlier = r.unlistedBefore(m)
 		}
 		entries = append(entries, e)
 	}

@@ -56,6 +56,8 @@ func (e Entry) Steps(job string) (steps []Step) {
 		add("Its handler has completed, so do not run it again. The next tick ends this report, or you can close it:", "progress", e.CloseFlags())
 	case e.ticksUnknown:
 		add("The schedule has changed since then, so the ticks of that time are unknown. Rerun each tick that you need with --tick and --force, and then close the entry:", "progress", e.CloseFlags())
+	case e.mayBeHandled():
+		add("If the items need no retry, close the entry instead:", "progress", e.CloseFlags())
 	case e.Remedy.Requires(CheckLog):
 		add("If the log shows that the work is done, close the entry instead:", "progress", e.CloseFlags())
 	case e.Remedy.Requires(EventTime):

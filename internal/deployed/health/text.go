@@ -46,7 +46,7 @@ func (e Entry) Text() string {
 		}
 		return fmt.Sprintf("tick %s is not completed: %s", formatTime(e.Last), e.Problem)
 	case KindMissed:
-		return e.missedText()
+		return e.missedText() + e.earlierText()
 	case KindWorkLeft:
 		return e.workLeftText()
 	case KindGap:
@@ -75,6 +75,15 @@ func (e Entry) missedText() string {
 		return "1 tick is not completed: " + e.Missed.String()
 	}
 	return fmt.Sprintf("%d ticks are not completed: %s", e.Count, e.Missed)
+}
+
+// earlierText returns the sentences that follow the text of an entry with Earlier ticks, or "".
+func (e Entry) earlierText() string {
+	if e.Earlier.Count == 0 {
+		return ""
+	}
+	return ". The lock also shows no completion of " + e.Earlier.span() + ", which Lambda may still retry. " +
+		"After a later tick completes, that work needs a forced rerun"
 }
 
 // workLeftText describes a tick that an operator skipped after its loop, a summary of several ticks, or one
@@ -203,6 +212,8 @@ func (e Entry) skipsRerun() string {
 		return "rerun the whole tick. That repeats its other items, and those that --skipped has retried get different idempotency keys:"
 	case e.Count > 1:
 		return "retry the newest tick's skipped items. Retry an earlier tick only if its work differs, because each tick has its own idempotency keys:"
+	case e.mayBeHandled():
+		return "retry only the skipped items. If a later tick or its retry has handled them, do that only if this tick's work differs, because each tick has its own idempotency keys:"
 	}
 	return "retry only the skipped items:"
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -48,7 +49,7 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	}
 	closure := r.NewClosure(first, last)
 	ticks = e.describeTicks(closure.First, closure.Last)
-	effect := fmt.Sprintf("%s will no longer list the unfinished work of %s. No run will do that work", name, ticks)
+	effect := fmt.Sprintf("%s will no longer list the unfinished work of %s. %s", name, ticks, e.remainingRuns(r, closure))
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
@@ -58,6 +59,22 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 		return Changed{}, c.AWS.Explain(err, "dynamodb:UpdateItem", c.TableLabel())
 	}
 	return recordClosure(ctx, c, e, closure, effect), nil
+}
+
+// remainingRuns says whether a run can still do the work of a closure, and how to prevent that.
+func (e Edit) remainingRuns(r health.Report, closure health.Closure) string {
+	name := e.Job.Spec.Name
+	var warnings []string
+	if tick, found := r.RunningTick(closure); found {
+		warnings = append(warnings, fmt.Sprintf("A run of tick %s is in progress, and can still do that work. To stop it, run `%s`",
+			e.moment(tick), e.FormatCommand("stop", name)))
+	}
+	if tick, found := r.RetriedTick(closure); found {
+		skip := e.FormatCommand("progress", name, "--skip", "--tick", tick.UTC().Format(time.RFC3339Nano), "--reason", e.Reason)
+		warnings = append(warnings, fmt.Sprintf("Lambda may still retry tick %s, and the retry would do that work. To prevent that, skip all work up to that tick with `%s`",
+			e.moment(tick), skip))
+	}
+	return cmp.Or(strings.Join(warnings, ". "), "No run will do that work")
 }
 
 // DescribeClosure says when, by whom and why work was closed.

@@ -100,7 +100,7 @@ func dueTick(ctx context.Context, c *operator.Client, j health.Job) (DueTick, er
 	d := DueTick{Job: j.Spec.Name, Tick: tick, job: j}
 	d.Reason, d.Text = unsuited(j, r, tick)
 	if d.Reason == "" {
-		d.Reason, d.Text = attempted(j, r, first)
+		d.Reason, d.Text = attempted(j, r, first, now)
 	}
 	if d.Reason == "" {
 		d.Reason, d.Text = unexpected(j, r, watched, tick)
@@ -214,12 +214,14 @@ func unsuited(j health.Job, r health.Report, tick time.Time) (reason, text strin
 }
 
 // attempted returns a reason if the lock shows that a tick has arrived, or may have.
-func attempted(j health.Job, r health.Report, tick time.Time) (reason, text string) {
+func attempted(j health.Job, r health.Report, tick, now time.Time) (reason, text string) {
 	s := r.Lock
 	last := health.LastRun(s)
 	skipsOverlap := slices.Contains([]job.Policy{job.SkipWhenAlive, job.SkipAtOnce}, j.Spec.WithDefaults().Policy) && j.Spec.FinishWithin == 0
 	reached := func(t time.Time) bool { return !t.Before(tick) }
 	switch {
+	case reached(last.Tick) && health.Failed(s, now):
+		return "attempted", "a run of the tick has failed: the why command shows the next step"
 	case reached(last.Tick), reached(s.Pending), slices.ContainsFunc(s.Waiters, reached), s.Chain != nil && reached(s.Chain.Tick):
 		return "attempted", "a run of the tick has started or is waiting for the lock"
 	case reached(last.Started): // the lock keeps only the newest runs

@@ -215,6 +215,8 @@ func tickVerdict(f *Facts, s story) string {
 	}
 	c := closure(f)
 	switch {
+	case f.rerunUnfinished() && f.State.Rerun.Tick.Equal(f.Tick):
+		return "Its forced rerun has not finished."
 	case c != nil:
 		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, c.By, f.words.Time(c.At), c.Reason)
 	case settled(f, s):
@@ -232,7 +234,7 @@ func tickVerdict(f *Facts, s story) string {
 func nothingToDo(f *Facts) bool {
 	failed := f.FailedRequest != nil || f.awaitsTakeover() || lastFailure(f, Completed) != ""
 	failureOpen := failed && f.Health.Closed == nil
-	if f.Disabled || failureOpen {
+	if f.Disabled || failureOpen || f.rerunUnfinished() {
 		return false
 	}
 	return f.all.Empty() && !f.Health.NeedsAttention()

@@ -92,7 +92,7 @@ func Decide(facts Facts) Diagnosis {
 		d.Chain = state.Chain
 		d.Partitions = state.Partitions
 	}
-	if state.Rerun != nil && !state.Rerun.Done {
+	if f.rerunUnfinished() {
 		d.Rerun = state.Rerun
 	}
 	return d

@@ -125,6 +125,9 @@ func (f *Facts) deployed() bool { return f.Function != "" }
 // superseded reports whether a run of a later tick has completed.
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
 
+// rerunUnfinished reports whether a forced rerun is running, or waits for an operator to resume it.
+func (f *Facts) rerunUnfinished() bool { return f.State.Rerun != nil && !f.State.Rerun.Done }
+
 // holderDied reports whether the run that holds the lock has died, or seems to.
 func (f *Facts) holderDied() bool {
 	return f.State.Held() && (f.Dead || health.Holder(f.State, f.Now) == phase.Dead)

@@ -43,11 +43,7 @@ func tickNotes(s story) []string {
 // runNotes says who ran the tick manually, and which later runs have failed.
 func runNotes(f *Facts, s story) (notes []string) {
 	if by := f.ManualRun; by != nil && s.lead.reason != Paused { // a paused tick had no run
-		note := fmt.Sprintf("%s ran it manually at %s", by.By, f.words.Time(by.At))
-		if by.Why != "" {
-			note += ": " + by.Why
-		}
-		notes = append(notes, note+".")
+		notes = append(notes, manualRunNote(f, by))
 	}
 	if f.FailedRequest != nil && !s.says(failedRequest) {
 		notes = append(notes, requestFailure(f, f.FailedRequest))
@@ -56,6 +52,37 @@ func runNotes(f *Facts, s story) (notes []string) {
 		notes = append(notes, last)
 	}
 	return notes
+}
+
+// manualRunNote describes a request for a manual run. It names the tick, because the advice can be about
+// another tick.
+func manualRunNote(f *Facts, request *events.ControlChanged) string {
+	note := fmt.Sprintf("%s ran it manually at %s", request.By, f.words.Time(request.At))
+	if !f.Tick.IsZero() {
+		note += ", for tick " + f.words.Tick(f.Tick)
+	}
+	if request.Why != "" {
+		note += ": " + request.Why
+	}
+	if outcome := manualOutcome(f, request); outcome.Err() {
+		verb, _ := f.words.Outcome(singleton.Result{Outcome: outcome})
+		note += ". That run " + verb
+	}
+	return note + "."
+}
+
+// manualOutcome returns the outcome of the requested run. It returns "" if the run has not recorded one, or
+// if another run of the tick has followed.
+func manualOutcome(f *Facts, request *events.ControlChanged) singleton.Outcome {
+	run, ended := f.mostRelevantRun().(events.RunEnded)
+	requested := run.RequestID == request.RequestID
+	if request.RequestID == "" { // the caller did not wait for the response
+		requested = run.TickSource == events.KindManual
+	}
+	if !ended || !requested {
+		return ""
+	}
+	return singleton.Outcome(run.Outcome)
 }
 
 // warnings quotes the warnings of the tick's runs, including those of continued runs and partitions.

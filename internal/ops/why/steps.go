@@ -125,7 +125,9 @@ func purgeQueues(f *Facts) (steps []Step) {
 			text += ": " + errtext.Plain(q.Error)
 		}
 		advice := "After you find the cause, purge the queue to clear its alarm:"
-		if recoveredFrom(f, q) {
+		if hasUnfinishedTick(f, q) {
+			advice = "Some of these ticks may still have unfinished work. After you do or close that work, purge the queue to clear its alarm:"
+		} else if recoveredFrom(f, q) {
 			advice = "The job has recovered: it has since completed tick " + f.words.Tick(f.State.Tick) + ". The queue's alarm clears only after you purge the old messages:"
 		}
 		steps = append(steps, Command{line: q.PurgeCommand}.introduce(text+". "+advice))
@@ -133,11 +135,21 @@ func purgeQueues(f *Facts) (steps []Step) {
 	return steps
 }
 
+// hasUnfinishedTick reports whether a later tick has completed without doing the work of one of the
+// queue's ticks, or may have.
+func hasUnfinishedTick(f *Facts, q Queue) bool {
+	inQueue := func(e health.Entry) bool {
+		overlaps := !e.First.After(q.Newest) && !e.Last.Before(q.Oldest)
+		return overlaps || e.Includes(q.Oldest) || e.Includes(q.Newest)
+	}
+	return f.Health.MissedPending || slices.ContainsFunc(f.all.Passed().All(), inQueue)
+}
+
 // recoveredFrom reports whether a run has completed the newest tick in the queue, or a later tick. It is false
-// if the job is failing, if a gap reaches that tick, or if the newest tick is not known for certain.
+// if the job is failing, if a gap reaches that tick, or if the newest tick or the list is not known for certain.
 func recoveredFrom(f *Facts, q Queue) bool {
 	s := f.State
-	if q.More || q.Newest.IsZero() || f.Health.Failure != "" {
+	if q.More || q.Newest.IsZero() || f.Health.Failure != "" || f.all.Incomplete {
 		return false
 	}
 	skipped := s.Gap != nil && !s.Gap.To.Before(q.Newest)

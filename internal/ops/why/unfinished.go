@@ -175,7 +175,7 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 // described reports whether the main text or a step describes an entry.
 func described(f *Facts, s story, advice Command, e health.Entry) bool {
 	includesTick := e.Includes(f.Tick)
-	oneOpenTick := e.Open && e.Kind == health.KindMissed && e.Count == 1
+	oneOpenTick := e.Open && e.Kind == health.KindMissed && e.Count == 1 && e.Earlier.Count == 0
 	switch {
 	case e.Kind == health.KindUnfinished: // see healthNotes and runNotes
 		return true

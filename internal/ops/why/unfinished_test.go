@@ -1,6 +1,7 @@
 package why_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,31 @@ func TestWhyPresentsEveryKindOfEntry(t *testing.T) {
 			if strings.Contains(text, "Nothing to do.") {
 				t.Errorf("why (latest: %t) denies the kind %q:\n%s", latest, e.Entry.Kind, text)
 			}
+		}
+	}
+}
+
+func TestJobHasNotRecoveredFromDeadLetterOfMissedTick(t *testing.T) {
+	examples := unfinished.Examples(t)
+	e := examples[slices.IndexFunc(examples, func(e unfinished.Example) bool { return e.Entry.Kind == health.KindMissed })]
+	missed, completed := e.Entry.Last, e.Lock.Tick
+	for name, c := range map[string]struct {
+		oldest, newest time.Time
+		recovered      bool
+	}{
+		"only letter":  {missed, missed, false},
+		"older letter": {missed, completed, false},
+		"other tick":   {completed, completed, true},
+	} {
+		queue := why.Queue{Ticks: 2, Newest: c.newest, Oldest: c.oldest, PurgeCommand: "purge"}
+		d := why.Decide(why.Facts{
+			Job: e.Job, State: e.Lock, Health: e.Report, Now: unfinished.Now, Tick: completed, Due: true, Latest: true,
+			FormatCommand: shell.Solotick{}.Command, Queues: []why.Queue{queue},
+		})
+		var out strings.Builder
+		d.Print(show.Screen{To: &out})
+		if strings.Contains(out.String(), "has recovered") != c.recovered {
+			t.Errorf("%s: want recovered to be %t:\n%s", name, c.recovered, &out)
 		}
 	}
 }
