@@ -78,7 +78,7 @@ func (l *ledger) coverGaps(since, tick time.Time) {
 // It omits an earlier gap whose last tick the latest run has just rerun.
 func (r Report) gapEntries() (entries []Entry) {
 	current, found := gapOf(r.Lock)
-	if found && !r.listedAsMissed(current) {
+	if found && !r.listedAsMissed(current) && !r.betweenTicks(current) {
 		entries = append(entries, r.gapEntry(current))
 	}
 	for _, g := range r.ledger.Gaps {
@@ -101,6 +101,22 @@ func (r Report) listedAsMissed(g control.Gap) bool {
 	hasMissed := slices.ContainsFunc(r.missed, func(m missedTick) bool { return inGap(g, m.due) })
 	hasRerun := slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return inGap(g, fromMilli(ms)) })
 	return hasMissed || hasRerun
+}
+
+// betweenTicks reports whether a gap has no due time, and so no work for a job that does not catch up. Such a
+// gap remains if an operator skips up to a time between two ticks, and then reruns the skipped ticks.
+func (r Report) betweenTicks(g control.Gap) bool {
+	t := r.ledger.times
+	if t == nil || !r.TracksMissed() { // a result of [Assess] has no ledger
+		return false
+	}
+	scheduleKnown := hasStart(g.From) && !r.changed.After(g.From)
+	phaseKnown := t.every == 0 || r.delivered.After(r.changed)
+	if !scheduleKnown || !phaseKnown {
+		return false
+	}
+	next := t.from(r.delivered).Next(g.From.Add(t.early()))
+	return next.After(g.To.Add(t.early()))
 }
 
 // gapEntry returns the entry of a gap. Its remedy is a rerun of the gap's last tick, unless the job does not

@@ -119,6 +119,9 @@ func (r Report) WithCompletions(entries []history.Entry) Report {
 		}
 		r.Done = later(r.Done, cmp.Or(run.RunsTick, run.Tick, run.Began))
 	}
+	if r.Overdue.IsZero() { // a completion cannot make a job overdue, and a paused or disabled job never is
+		return r
+	}
 	return r.overdueAfter(r.watched.Since)
 }
 

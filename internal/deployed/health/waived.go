@@ -18,11 +18,11 @@ func skippedPeriod(s control.State) (_ control.Gap, found bool) {
 }
 
 // dueInGap returns the ticks that a skipped period contains. These are the due times of the current schedule,
-// if the period has a start and the ledger has that schedule. If the last run failed for a tick in the period,
-// that tick is always included, with [CauseFailed].
+// if the period has a start and the ledger has that schedule and its phase. If the last run failed for a tick
+// in the period, that tick is always included, with [CauseFailed].
 func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.Watched) (ticks tickList) {
-	times := l.times.from(gap.To)
-	if hasStart(gap.From) && times.fingerprint == watched.Rhythm {
+	times, phaseKnown := l.timesInGap(gap, lock)
+	if phaseKnown && hasStart(gap.From) && times.fingerprint == watched.Rhythm {
 		ticks = times.between(later(gap.From.Add(times.early()), trackedSince(watched)), gap.To)
 	}
 	run := lock.Prev
@@ -36,6 +36,16 @@ func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.W
 	failed := l.times.locate(run.Tick)
 	failed.cause = CauseFailed
 	return ticks.with(failed)
+}
+
+// timesInGap returns the timetable of a skipped period. An operator can skip up to any time, so the phase
+// of a rate is known only if the period's start agrees with its end, or with the tick of a run in it.
+func (l *ledger) timesInGap(gap control.Gap, lock control.State) (_ *timetable, phaseKnown bool) {
+	if l.times.every == 0 || l.times.aligned(gap.From, gap.To) {
+		return l.times.from(gap.To), true
+	}
+	tick := LastRun(lock).Tick
+	return l.times.from(tick), inGap(gap, tick) && l.times.aligned(gap.From, tick)
 }
 
 // waive marks the recorded ticks of a skipped period, and starts their retention.
