@@ -30,7 +30,7 @@ func (s *Store) Missed(ctx context.Context, job string) (string, error) {
 // UpdateMissed replaces the result of [Store.Missed] with the result of change. It calls change again
 // if another writer was faster, and writes nothing if the record stays the same.
 func (s *Store) UpdateMissed(ctx context.Context, job string, change func(record string) string) error {
-	return conditional.Retry(maxUpdateAttempts, func(*conditional.Conflict) error {
+	return conditional.Retry(maxUpdateAttempts, func(*conditional.ConflictError) error {
 		old, err := s.Missed(ctx, job)
 		if err != nil {
 			return err

@@ -8,7 +8,7 @@ import (
 )
 
 func TestRetryRepeatsOnlyConflicts(t *testing.T) {
-	conflict := &Conflict{}
+	conflict := &ConflictError{}
 	wrapped := fmt.Errorf("write: %w", conflict)
 	other := errors.New("throttled")
 	for name, results := range map[string][]error{
@@ -18,12 +18,12 @@ func TestRetryRepeatsOnlyConflicts(t *testing.T) {
 		"error after a conflict":   {wrapped, other},
 		"attempts used up":         {wrapped, wrapped, wrapped},
 	} {
-		var passed []*Conflict
-		err := Retry(3, func(previous *Conflict) error {
+		var passed []*ConflictError
+		err := Retry(3, func(previous *ConflictError) error {
 			passed = append(passed, previous)
 			return results[len(passed)-1]
 		})
-		if want := []*Conflict{nil, conflict, conflict}[:len(results)]; !slices.Equal(passed, want) {
+		if want := []*ConflictError{nil, conflict, conflict}[:len(results)]; !slices.Equal(passed, want) {
 			t.Errorf("%s: the calls got %v, want %v", name, passed, want)
 		}
 		if want := results[len(results)-1]; !errors.Is(err, want) || Failed(err) != errors.Is(want, conflict) {

@@ -52,7 +52,7 @@ func (s Incidents) Exclusively(ctx context.Context, publish func(context.Context
 // incident since it was loaded, Change calls change again with that check's result.
 func (s Incidents) Change(ctx context.Context, lock string, loaded Incident, change func(Incident) (Incident, bool)) error {
 	const attempts = 5
-	return conditional.Retry(attempts, func(conflict *conditional.Conflict) error {
+	return conditional.Retry(attempts, func(conflict *conditional.ConflictError) error {
 		if conflict != nil {
 			loaded = decodeIncident(conflict.Item)
 		}

@@ -93,7 +93,7 @@ func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l he
 // again if another writer was faster, and writes nothing if the ledger stays the same.
 func (s *Store) UpdateLedger(ctx context.Context, job string, old health.Ledger, change func(health.Ledger) health.Ledger) error {
 	var next health.Ledger
-	err := conditional.Retry(maxAttempts, func(previous *conditional.Conflict) error {
+	err := conditional.Retry(maxAttempts, func(previous *conditional.ConflictError) error {
 		if previous != nil {
 			record, err := s.get(ctx, job, ledgerSort)
 			if err != nil {
@@ -146,7 +146,7 @@ func decodeClosures(record string) (all health.Closures) {
 func (s *Store) Close(ctx context.Context, job string, c health.Closure) error {
 	c.By = cut.Short(c.By, maxText)
 	c.Reason = cut.Short(c.Reason, maxText)
-	return conditional.Retry(maxAttempts, func(*conditional.Conflict) error {
+	return conditional.Retry(maxAttempts, func(*conditional.ConflictError) error {
 		old, err := s.get(ctx, job, closuresSort)
 		if err != nil {
 			return err

@@ -83,7 +83,7 @@ func difference(want, got contents, ignored []attribute) string {
 		for item, n := range missing {
 			both := min(n, extra[item])
 			missing[item] = n - both
-			extra[item] = extra[item] - both
+			extra[item] -= both
 		}
 		for _, side := range []struct {
 			has   string
