@@ -34,6 +34,8 @@ when all jobs are ready, and exits with the command's exit code.
 
 ` + aboutRepository + `
 
+--profile also disables the local schedules.
+
 --scenario runs three sample jobs through duplicate ticks, overlaps, crashes and
 stalls, then verifies their tables.
 

@@ -3,4 +3,7 @@
 //
 // The overlap figures assume that the holder uses lockkit. If it uses another lock library, each
 // waiting run needs one or two more reads.
+//
+// The tables assume a lock item under 1 KB. A stored error or a pause can exceed that size if the
+// job's name is longer than 23 bytes, or 32 bytes without CatchUp and ExpectedInterval.
 package cost

@@ -104,7 +104,7 @@ func TestSharedMonitoringTable(t *testing.T) {
 	checkTable(t, "shared", "| Item | Go job | Go job with `FinishWithin` | Adopted function |", rows...)
 	checkTableIn(t, "README.md", "figures", "| Measurement | Value |",
 		fmt.Sprintf("| DynamoDB requests per tick | %d, or %d for a long job |", requests[0], requests[1]),
-		fmt.Sprintf("| Takeover after a crash | one lease, %g seconds by default |", job.DefaultLease.Seconds()),
+		fmt.Sprintf("| Takeover after a crash | one lease, by default at most %g seconds |", job.DefaultLease.Seconds()),
 		fmt.Sprintf("| Monthly [cost](docs/cost.md) of a 256 MB job that runs for one second every five minutes | $%.2f, or $%.2f for a long job |", max(totals[0], totals[2]), totals[1]),
 	)
 }
