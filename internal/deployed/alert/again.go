@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// failsAgain reports whether a job with an open alert has a new problem after an operator's skip, resume
-// or cursor edit. The operator considers the reported problem solved, so the new one needs its own
-// alert.
+// failsAgain reports whether a failing or overdue job has a new problem after an operator's skip, pause,
+// resume or cursor edit. The operator considers the reported problem solved, so the new one needs its own
+// alert. It is false if the onset of the reported problem is not stored.
 func (r Record) failsAgain(o Observation, now time.Time) bool {
 	if r.Cause == 0 || (r.State != Failing && r.State != Overdue) {
 		return false
 	}
-	onset, tick := o.Onset(now)
+	onset, tick := o.Onset(now) // of the current problem
 	// The lock item shows a skip even if its event was lost.
 	if gap := o.Lock.Gap; gap != nil && !gap.From.IsZero() {
 		reported := time.UnixMilli(r.CauseTick)

@@ -109,7 +109,7 @@ type Record struct {
 // Name returns the job's name for messages and commands.
 func (r Record) Name() string { return cmp.Or(r.Job.Label, r.Job.Name) }
 
-// Disappear returns the record of a job that no longer exists.
+// Disappear returns the record of a job that no longer exists. [Store.Save] deletes such a record.
 func (r Record) Disappear() Record {
 	r.State = Disappeared
 	r.Reason = "its function, wrapper or trigger was removed or replaced, so the lock " + r.Job.Name + " is no longer monitored"
@@ -133,6 +133,9 @@ type Observation struct {
 // readFailed reports whether the poll could not read all of the job's data. Such a poll can find a
 // problem, but cannot show that the job is healthy.
 func (o Observation) readFailed() bool { return o.Incomplete }
+
+// cannotRun reports whether the job is blocked until an operator corrects its settings or lock item.
+func (o Observation) cannotRun() bool { return o.Report.Problem() != "" }
 
 // Problem returns the job's most serious problem: Disabled, then Overdue, then Failing, or else Healthy.
 // If an alert has already reported the disabled trigger, the problem of a started tick comes first,

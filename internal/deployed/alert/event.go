@@ -47,8 +47,8 @@ type Event struct {
 	Runbook string `json:"runbook"` // URL of the alert's section in the manual
 }
 
-// Home returns an ARN in the observer's account and Region. It prefers the observer's own ARN,
-// because the topic may belong to another account.
+// Home returns an ARN in the observer's account and Region, or the zero ARN for a local topic. It prefers the
+// observer's own ARN, because the topic may belong to another account.
 func (t Topic) Home(ctx context.Context) arn.ARN {
 	var own string
 	if invocation, _ := lambdacontext.FromContext(ctx); invocation != nil {

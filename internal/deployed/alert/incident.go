@@ -54,9 +54,9 @@ type Update struct {
 	At            time.Time
 }
 
-// Apply queues the event for an update, if there is one. It also opens or resolves an incident that
-// disagrees with the job's health, as after an upgrade or a lost write. It reports whether the
-// incident has changed.
+// Apply queues the event for an update, if there is one. It also opens or resolves an incident that disagrees
+// with the job's health, as after an upgrade or a lost write. It ignores an update that is older than the
+// incident's last change. It reports whether the incident has changed and must be stored.
 func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	staleCheck := u.At.UnixMilli() < in.Changed
 	if staleCheck {
@@ -109,7 +109,7 @@ func (in Incident) catchUp(u Update) Record {
 // action returns Trigger for an alert about a problem, Resolve for an alert that ends the incident, and
 // Notice for any other alert.
 func (in Incident) action(r Record) string {
-	subject, _ := r.Change()
+	subject := r.alertSubject()
 	onlyNews := subject != r.State // such as skipped items
 	removedWithoutIncident := r.State == Disappeared && !in.Open
 	switch {
@@ -146,14 +146,16 @@ func (o Origin) queue(in Incident, r Record, u Update) Incident {
 	return in
 }
 
-// id returns a hash of the previous record and the alert's subject, which is equal in all checks that
-// find the same change. It ignores the reason for a state, which can differ between checks.
+// id returns a hash that is equal in all checks that find the same change. It covers the previous record,
+// the alert's subject and, for news, the reason. It omits the reason for a state, which can differ between
+// checks.
 //
-// An earlier release may have queued the change, so the hashed text must not change. It is how those
-// releases printed a stored [Record].
+// The list of hashed fields is frozen: do not add new fields of [Record]. An earlier release may have
+// queued the change, so the text must match how those releases printed a stored record.
 func (u Update) id() string {
 	subject, reason := u.After.Change()
-	if subject == u.After.State {
+	reportsState := subject == u.After.State // and not news, such as skipped items
+	if reportsState {
 		reason = ""
 	}
 	r := u.Before
@@ -186,23 +188,23 @@ func enqueue(unsent []Event, e Event) []Event {
 // Due returns the events to publish now: all notices, and the oldest trigger or resolve unless Hold is
 // in the future.
 func (in Incident) Due(now time.Time) (due []Event) {
-	held := now.UnixMilli() < in.Hold
+	onlyNotices := now.UnixMilli() < in.Hold
 	for _, e := range in.Unsent {
-		if e.Action == Notice || !held {
+		if e.Action == Notice || !onlyNotices {
 			due = append(due, e)
 		}
 		if e.Action != Notice {
-			held = true // any later trigger or resolve waits for this one
+			onlyNotices = true // any later trigger or resolve waits for this one
 		}
 	}
 	return due
 }
 
-// Attempted records an attempt to publish an event from [Incident.Due] with a tag. An accepted event
-// leaves Unsent. If it is a trigger or resolve that was late or leaves other events unsent, the next
-// trigger or resolve must wait for eventSpacing.
+// Attempted records an attempt to publish an event from [Incident.Due] with a tag. A trigger stores the tag,
+// and an accepted resolve clears it. An accepted event leaves Unsent. If it is a trigger or resolve that was
+// late or leaves other events unsent, the next trigger or resolve must wait for eventSpacing.
 func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) Incident {
-	in.TagFailed = 0
+	in.TagFailed = 0         // the wait for the tag is over
 	if e.Action == Trigger { // even a failed request may have published the event
 		in.Tag = &tag
 	}

@@ -24,9 +24,10 @@ type itemNews struct {
 	failed    []health.Item // set if the job has become failing or overdue
 }
 
-// withItems sets the items that the next alert mentions: skipped items that are not yet reported, and
-// the failed items of a job that has just become failing or overdue. It counts the skipped items as
-// reported. The before argument is the job's last reported state.
+// withItems sets the items that the next alert mentions: skipped items that are not yet reported, and the
+// failed items of a job that has just become failing or overdue. It counts the skipped items as reported, but
+// leaves them for a later check if the job is paused or a read failed. The before argument is the job's last
+// reported state.
 func (r Record) withItems(o Observation, before State, now time.Time) Record {
 	news := itemNews{sameState: r.State == before && !r.again}
 	if !o.Paused && !o.readFailed() {
@@ -56,7 +57,8 @@ func (r Record) retrySteps(o Observation, ticks []time.Time) []health.Step {
 		if len(ticks) == 0 || !entry.Includes(ticks[0]) {
 			continue
 		}
-		// A check does not always read how many more items a tick has skipped, and that changes the remedy.
+		// The tick's list is full, and this check has not read how many items it omits. That number
+		// changes the remedy, so refer to why, which reads it.
 		mayHaveMore := len(entry.Items) >= events.MaxSkipped && entry.Count == 1 && entry.Unrecorded == 0
 		if mayHaveMore {
 			return []health.Step{{
@@ -94,7 +96,7 @@ func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Ti
 		return r, health.Skips{}
 	}
 	if r.SkippedAgain > 0 { // the lock item may still list some of the skips that were held back
-		reportedCount := max(skips.Total-skips.New, 0)
+		reportedCount := max(skips.Total-skips.New, 0) // New now includes the skips that were held back
 		unreported := health.NewSkips(o.Lock, reportedCount, time.Time{})
 		alreadyListed := func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) }
 		heldBack := slices.DeleteFunc(unreported.Items, alreadyListed)
@@ -123,7 +125,8 @@ func newKeysFirst(items []events.SkippedItem, known itemloop.KeySet) []events.Sk
 	return append(unseen, repeated...)
 }
 
-// NeedsAlert reports whether a result of [Record.Next] must be published.
+// NeedsAlert reports whether a result of [Record.Next] must be published: it has a new state, a new problem in
+// the same state, an explicit subject, or news about items or completed ticks.
 func (r Record) NeedsAlert(before Record) bool {
 	stateChanged := r.State != before.State || r.again
 	hasNews := r.subject != "" || r.items != nil || r.notices != nil

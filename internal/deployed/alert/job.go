@@ -10,20 +10,21 @@ import (
 // Call it before [Record.Next]. Pass the same time for all jobs of a check.
 func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
 	known := r.Job.Name != ""
-	gainedTrigger := j.HasTrigger() && j.Label != "" && !r.HadTrigger()
+	hasLabel := j.Label != "" // the short name of a discovered job
+	gainedTrigger := j.HasTrigger() && hasLabel && !r.HadTrigger()
 	if gainedTrigger {
 		r.Seen = checked.UnixMilli()
 	}
 	mayHideTrigger := j.Problem != "" && !j.HasTrigger() // a check after the correction decides whether it is lost
 	if j.Found != nil && !mayHideTrigger {
 		r.Trigger = j.Trigger.Name()
-		r.Ends = max(j.Ends.UnixMilli(), 0)
+		r.Ends = max(j.Ends.UnixMilli(), 0) // 0 without an end date
 	}
 	wasNotRunning := !known || r.Job.Disabled
 	if j.OutsideDates && wasNotRunning && r.OutsideSince == 0 {
 		r.OutsideSince = notRunning // the dates did not stop a running job, so no notice is due
 	}
-	// Earlier releases did not set Blocked for a job that could not run.
+	// Earlier releases did not set Blocked for a job that could not run, so derive it from the stored job.
 	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 {
 		r.Blocked = max(r.Cause, 1)
 	}
@@ -38,8 +39,9 @@ func (r Record) HadTrigger() bool { return r.Job.Schedule != "" || r.Trigger != 
 // notRunning is the value of [Record.OutsideSince] if no notice is needed, or if it was sent.
 const notRunning = -1
 
-// withDates adds one notice if a running job's schedule is outside its dates at two checks. One check
-// is not enough, because each update of a schedule with a start date must move that date ahead.
+// withDates makes off the alert's subject, once, if a running job's schedule is outside its dates at two full
+// checks. One check is not enough, because each update of a schedule with a start date must move that date
+// ahead. OutsideSince tracks the progress between checks.
 func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 	switch {
 	case !o.Full || o.readFailed(): // the dates are unknown
@@ -58,7 +60,8 @@ func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 
 const outsideDates = "its schedule is outside its start and end dates, so no new tick starts"
 
-// WithDates adds the stored dates of a schedule to a job that discovery could not read.
+// WithDates adds the stored dates of a schedule to a job that discovery could not read. A disabled job counts
+// as outside its dates if an earlier check found it so.
 func (r Record) WithDates(j catalog.Job) catalog.Job {
 	j.OutsideDates = j.Disabled && r.OutsideSince != 0
 	if r.Ends != 0 {

@@ -46,7 +46,7 @@ func (r Record) kind() kind {
 	if r.test {
 		return kind{event: "test", topic: "test"}
 	}
-	subject, _ := r.Change()
+	subject := r.alertSubject()
 	if i := rank(subject); i >= 0 {
 		return kinds()[i]
 	}

@@ -44,15 +44,16 @@ func (r Record) Lose(loss Loss) Record {
 		if !loss.Remains {
 			r.State = Disappeared // so that Store.Save deletes the record
 		}
-	case r.State != lostState:
+	case r.State != lostState: // the loss is not yet reported
 		r = r.withEvidence(Observation{Report: health.Report{Lock: loss.Lock}}, lostState)
 		r = r.enter(lostState, loss.Reason)
 	}
 	return r
 }
 
-// Retire is like [Record.Disappear], for a lock that remains a job without a trigger. The record stays,
-// so that the lock's last failure does not alert again.
+// Retire is like [Record.Disappear], for a lock that remains a job without a trigger. The result is Healthy,
+// and its alert says closed if the job had a problem, and otherwise disappeared. The record stays, so that the
+// lock's last failure does not alert again.
 func (r Record) Retire(now time.Time) Record {
 	r.Closed = now.UnixMilli()
 	r.subject = Disappeared // dismiss changes this to closed if the job has an incident
@@ -69,7 +70,7 @@ func (in Incident) Reopen() Record {
 // describeClosing returns a paragraph with the command that closes the incident of a disabled or
 // bypassed job. It returns "" for other alerts.
 func (t Topic) describeClosing(r Record, escape func(string) string) string {
-	if subject, _ := r.Change(); subject != Disabled && subject != Bypassed {
+	if subject := r.alertSubject(); subject != Disabled && subject != Bypassed {
 		return ""
 	}
 	step := health.Step{Text: "If this is intended, close the incident:", Args: []string{"progress", r.Name(), "--close", "--reason", "intended"}}

@@ -86,8 +86,9 @@ func (t Topic) commandLine(args ...string) string {
 	return shell.Solotick{Prefix: t.Command, Region: topic.Region}.Command(args...)
 }
 
-// Describe returns a batch's title and body. It passes each line of the body through escape,
-// because names and reasons contain arbitrary text.
+// Describe returns a batch's title and body: a summary for several changes, or the details of a single change.
+// The batch must not be empty. It passes each line of the body through escape, because names and reasons
+// contain arbitrary text.
 func (t Topic) Describe(batch []Record, escape func(string) string) (title, body string) {
 	if len(batch) > 1 {
 		return t.summarize(batch, escape)
@@ -127,7 +128,7 @@ func runbooks(batch []Record) string {
 	for _, state := range statesOf(batch) {
 		for _, r := range batch {
 			line := "Runbook: " + r.runbook() + "\n"
-			if change, _ := r.Change(); change == state && !slices.Contains(lines, line) {
+			if r.alertSubject() == state && !slices.Contains(lines, line) {
 				lines = append(lines, line)
 			}
 		}
@@ -153,11 +154,11 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 	for _, state := range statesOf(batch) {
 		jobs := 0
 		for _, r := range batch {
-			if change, _ := r.Change(); change != state {
+			if r.alertSubject() != state {
 				continue
 			}
 			if r.State == Bypassed {
-				command = "scan"
+				command = "scan" // only scan shows why a function bypasses the lock
 			}
 			line := escape(r.line())
 			jobs++
@@ -180,8 +181,8 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 // release has stored comes first.
 func statesOf(batch []Record) (states []State) {
 	for _, r := range batch {
-		if change, _ := r.Change(); !slices.Contains(states, change) {
-			states = append(states, change)
+		if state := r.alertSubject(); !slices.Contains(states, state) {
+			states = append(states, state)
 		}
 	}
 	slices.SortStableFunc(states, func(a, b State) int { return rank(a) - rank(b) })

@@ -36,6 +36,7 @@ func (r Record) awaitsMissed(o Observation, now time.Time) bool {
 	if alreadyWaiting {
 		return o.MissedPending && now.Sub(time.UnixMilli(r.QuietSince)) < missedWait
 	}
+	// r.LastTick is the last tick that completed before the problem, and r.CauseTick is the reported tick.
 	duringProblem := func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick }
 	recorded := slices.ContainsFunc(o.missedRanges(), duringProblem)
 	// A later tick has completed, so the reported tick may never run.
@@ -55,6 +56,7 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	}
 	recovers := before != Healthy
 	hasOtherNotice := r.notices != nil
+	// Without a recovery, the missed ticks need an alert of their own.
 	if !recovers && (hasOtherNotice || !r.missedIsDue(o, ranges, now)) {
 		return r
 	}
@@ -62,7 +64,7 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	r.MissedReported = now.UnixMilli()
 	var list []notice
 	for i, e := range o.entries(health.KindMissed) {
-		if i == 0 || e.Level.Unhealthy() {
+		if i == 0 || e.Level.Unhealthy() { // keep the first entry even if it is harmless, for the summary below
 			list = append(list, r.noticeOf(withMissedTicks, e))
 		}
 	}

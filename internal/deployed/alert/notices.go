@@ -42,14 +42,15 @@ type noticeNews struct {
 	only bool     // the notices are the alert's only subject, because the job's state has not changed
 }
 
-// entries returns the job's unfinished work of one kind, except for its current problem.
+// entries returns the job's unfinished work of one kind that a later completed tick has left behind. That
+// excludes the job's current problem.
 func (o Observation) entries(kind health.Kind) []health.Entry {
 	return slices.DeleteFunc(o.Unfinished().Passed().All(), func(e health.Entry) bool { return e.Kind != kind })
 }
 
-// withNotices adds the notices about work left, gaps and ignored errors that are not yet reported. A new
-// notice cancels a recovery in the same check, so the job keeps its last reported state. The before
-// argument is the job's last reported record.
+// withNotices adds the notices about work left, gaps and ignored errors that are not yet reported. A paused
+// job gets none. A new notice cancels a recovery in the same check, so the job keeps its last reported state.
+// The before argument is the job's last reported record.
 func (r Record) withNotices(o Observation, before Record, now time.Time) Record {
 	r.notices = nil
 	if o.Paused {
@@ -76,7 +77,7 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 // newWorkLeft returns a notice for each tick with work left that no alert has named, and a record that
 // marks those ticks as reported.
 func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
-	reportedThrough := r.Undone
+	reportedThrough := r.Undone // the time of the newest reported entry
 	for _, e := range o.entries(health.KindWorkLeft) {
 		if at := e.At.UnixMilli(); at > reportedThrough && e.Level.Unhealthy() {
 			list = append(list, r.noticeOf(withWorkLeft, e))
@@ -91,6 +92,7 @@ func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
 func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice) {
 	for _, e := range o.entries(health.KindIgnoredError) {
 		at := e.At.UnixMilli()
+		// r.Ignored is the time of the last alert about an ignored error.
 		sinceReport := now.Sub(time.UnixMilli(r.Ignored))
 		if at > r.Ignored && sinceReport >= ignoredEvery {
 			r.Ignored = max(at, now.UnixMilli())
@@ -155,15 +157,17 @@ func (r Record) gapNotice(o Observation, cause health.Notice) []notice {
 	return nil
 }
 
-// AwaitsGap reports whether the job has a gap that no check has examined and that the next alert may
-// report. A gap without a due time waits until a day after the last gap alert, because a short CatchUp
-// causes such a gap at every tick.
+// AwaitsGap reports whether the job has a gap that no check has examined and that the next alert may report.
+// It is false for a gap without a start. A gap without a due time waits until a day after the last gap alert,
+// because a short CatchUp causes such a gap at every tick.
 func (r Record) AwaitsGap(o Observation, now time.Time) bool {
 	gap := o.Lock.Gap
-	if gap == nil || gap.From.IsZero() || gap.To.UnixMilli() <= r.Gap {
+	examinedThrough := r.Gap
+	if gap == nil || gap.From.IsZero() || gap.To.UnixMilli() <= examinedThrough {
 		return false
 	}
-	return o.GapHasDueTime() || now.Sub(time.UnixMilli(r.GapReported)) >= missedEvery
+	sinceReport := now.Sub(time.UnixMilli(r.GapReported))
+	return o.GapHasDueTime() || sinceReport >= missedEvery
 }
 
 // RecentNotices returns the texts of the recent unfinished work, for a job with per-job alarms. No
@@ -214,10 +218,16 @@ func (r Record) Change() (_ State, reason string) {
 		return state, reason
 	}
 	first := r.notices.list[0]
-	if !r.notices.only {
+	if !r.notices.only { // the state has changed too
 		return state, reason + "; " + first.text
 	}
 	return first.subject, first.text
+}
+
+// alertSubject returns the subject from [Record.Change], without the reason.
+func (r Record) alertSubject() State {
+	subject, _ := r.Change()
+	return subject
 }
 
 // describeNotices returns a paragraph with the advice and the commands for each of the first maxNotices
@@ -261,7 +271,8 @@ type move struct {
 	steps []health.Step
 }
 
-// WithMove adds the result of [health.MoveProgress] to the alert of a job that has disappeared.
+// WithMove adds the result of [health.MoveProgress] to the alert of a job that has disappeared. An empty text
+// adds nothing.
 func (r Record) WithMove(text string, steps []health.Step) Record {
 	if text != "" {
 		r.move = &move{text: text, steps: steps}

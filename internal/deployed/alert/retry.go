@@ -30,7 +30,8 @@ func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
 // awaitedTickMissed reports whether the failed tick whose alert waited for a retry, r.Spared, is now
 // missed.
 func (r Record) awaitedTickMissed(o Observation) bool {
-	return r.Spared != 0 && o.misses(time.UnixMilli(r.Spared))
+	awaitedTick := r.Spared
+	return awaitedTick != 0 && o.misses(time.UnixMilli(awaitedTick))
 }
 
 // withAwaitedTickAsCause makes r.Spared the problem's tick, if that tick is missed and the lock item
@@ -46,7 +47,7 @@ func (r Record) withAwaitedTickAsCause(o Observation) Record {
 // incident. It is false for an unfinished tick and for a job that cannot run, because those problems are
 // current.
 func (r Record) failedBeforeClosure(o Observation, now time.Time) bool {
-	if o.Lock.Chain != nil || o.Report.Problem() != "" {
+	if o.Lock.Chain != nil || o.cannotRun() {
 		return false
 	}
 	failedAt, _ := o.Onset(now)

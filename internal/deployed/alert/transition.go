@@ -67,11 +67,12 @@ func (r Record) transitionWithoutProblem(o Observation, now time.Time) transitio
 		return unchanged
 	case r.awaitsMissed(o, now):
 		return settling
-	case r.completion(o.Lock) != "" && !r.flapping(now):
+	case r.completion(o.Lock) != "" && !r.flapping(now): // the job has completed work since its problem
 		return recovered
-	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now): // a due tick must complete first
+	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now):
+		// The job could not run, and now it can. If a tick is due, that tick must complete first.
 		return corrected
-	case r.dismissal(o) != "":
+	case r.dismissal(o) != "": // the problem no longer needs an incident
 		return dismissed
 	}
 	return settling
@@ -127,7 +128,8 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 	return r
 }
 
-// enter sets the State, and ends any wait for a retry or a recovery.
+// enter sets the State and its reason, and ends any wait for a retry or a recovery. Entering Healthy also
+// clears Blocked.
 func (r Record) enter(state State, reason string) Record {
 	if state == Healthy {
 		r.Blocked = 0
@@ -151,7 +153,7 @@ func (r Record) persist(o Observation, found State, now time.Time) Record {
 // withBlocked sets Blocked if the job cannot run. The value is the start of the last run, so that a
 // later run is recognizable, or 1 if that start is unknown.
 func (r Record) withBlocked(o Observation) Record {
-	if o.Report.Problem() != "" {
+	if o.cannotRun() {
 		r.Blocked = max(health.LastStart(o.Lock).UnixMilli(), 1)
 	}
 	return r
@@ -160,7 +162,7 @@ func (r Record) withBlocked(o Observation) Record {
 // failsAfterCorrection reports whether a job that could not run has since started a run that failed.
 func (r Record) failsAfterCorrection(o Observation) bool {
 	neverBlocked := r.Blocked == 0
-	stillBlocked := o.Report.Problem() != ""
+	stillBlocked := o.cannotRun()
 	if neverBlocked || stillBlocked || o.Failure == "" {
 		return false
 	}
@@ -217,14 +219,16 @@ func (r Record) alreadyReported(found State) bool {
 	}
 }
 
-// flapping reports whether the job has recovered recently, and has not yet been quiet for long enough.
+// flapping reports whether the job has recovered within flapWindow, and has been without a problem for less
+// than settleTime. If no quiet period is stored, that period starts now.
 func (r Record) flapping(now time.Time) bool {
 	quietSince := time.UnixMilli(cmp.Or(r.QuietSince, now.UnixMilli()))
 	recoveredRecently := now.Sub(time.UnixMilli(r.Recovered)) < flapWindow
 	return recoveredRecently && now.Sub(quietSince) < settleTime
 }
 
-// withPause stores the start of a pause during a problem.
+// withPause stores the start of a pause during a problem, for [Record.failsAgain]. It changes nothing if the
+// job is healthy or p is nil.
 func (r Record) withPause(p *control.Pause) Record {
 	if p != nil && r.State != Healthy {
 		r.Paused = p.At.UnixMilli()
@@ -232,8 +236,9 @@ func (r Record) withPause(p *control.Pause) Record {
 	return r
 }
 
-// withEvidence stores the last completed run and tick of a job that has a problem, because
-// [Record.completion] counts only later work as a recovery. It also restarts the job's quiet period.
+// withEvidence stores the last completed run and tick of a job that has a problem, because [Record.completion]
+// counts only later work as a recovery. It also records whether only reruns have failed, and restarts the
+// job's quiet period.
 func (r Record) withEvidence(o Observation, found State) Record {
 	tick := health.LastRun(o.Lock).Tick
 	alreadyCompleted := !tick.IsZero() && !tick.After(o.Lock.Tick)
@@ -252,12 +257,13 @@ func (r Record) withEvidence(o Observation, found State) Record {
 // work is a newer tick that was neither skipped nor left with work. A new successful run is enough if
 // the job has no ticks, or if only reruns had failed.
 func (r Record) completion(lock control.State) string {
-	last := cmp.Or(lock.Prev, &control.Record{})
+	last := cmp.Or(lock.Prev, &control.Record{}) // empty if the job has never run
 	tickless := r.Job.Tickless || r.Job.Schedule == ""
 	noNewSuccess := last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun
 	rerunSuffices := r.Rerun && !last.Tick.IsZero()
+	newTickCompleted := lock.Tick.UnixMilli() > r.LastTick
 	switch {
-	case lock.Tick.UnixMilli() > r.LastTick && !health.EndsInGap(lock):
+	case newTickCompleted && !health.EndsInGap(lock):
 		return "tick " + formatTime(lock.Tick) + " completed"
 	case noNewSuccess:
 		return ""

@@ -69,7 +69,8 @@ func readJob(ctx context.Context, c *operator.Client, j health.Job) reading {
 	} else if r.status.State == "running" && c.HolderResponded(ctx, j, lock) {
 		r.status.State = "dead"
 	}
-	if j.Failed != "" || j.Undelivered != "" {
+	hasDeadLetterQueue := j.Failed != "" || j.Undelivered != ""
+	if hasDeadLetterQueue {
 		r.status.Letters, r.countErr = deadletter.Count(ctx, c.AWS, j)
 	}
 	return r
@@ -85,7 +86,8 @@ func suggestNames(ctx context.Context, c *operator.Client, all []Status) {
 	}
 }
 
-// jobWarnings names the jobs whose protection or health cannot be verified.
+// jobWarnings returns a warning for each job whose history could not be read, and for each discovered job
+// whose use of the lock is unverified. The slices jobs and all have the same order.
 func jobWarnings(jobs []health.Job, all []Status) (warnings []string) {
 	for i, j := range jobs {
 		report := all[i].health

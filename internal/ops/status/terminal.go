@@ -27,7 +27,7 @@ func newColumn(heading string, jobs []Status, cell func(Status) show.Cell) colum
 	return c
 }
 
-// width returns the width of the widest cell that does not exceed the limit.
+// width returns the width of the widest cell that does not exceed the limit, or 0 if all cells exceed it.
 func (c column) width(limit int) (widest int) {
 	for _, cell := range c {
 		if n := runewidth.StringWidth(show.Clean(cell.Text)); n <= limit {
@@ -79,7 +79,7 @@ func (t terminalTable) printRow(i int, details string) {
 	for _, c := range t.columns {
 		row = append(row, c[i])
 	}
-	if t.room >= minDetails || details == "" {
+	if t.room >= minDetails || details == "" { // one line is enough
 		t.Row(t.widths, append(row, show.Cell{Text: details}))
 		return
 	}
@@ -108,7 +108,7 @@ func printHealth(s show.Screen, all []Status) {
 	)
 	details := newColumn("DETAILS", jobs, func(j Status) show.Cell {
 		switch text := j.details(); {
-		case text == "idle":
+		case text == "idle": // there is nothing to report
 			return show.Cell{}
 		case j.level() == health.Healthy:
 			return show.Cell{Text: t.oneLine(text)}

@@ -22,7 +22,7 @@ type Work struct {
 	Text  string    `json:"text"`
 }
 
-// WithCommands makes [Print] build its suggested commands with the given function.
+// WithCommands returns a copy of all for which [Print] builds its suggested commands with the given function.
 func WithCommands(all []Status, command func(args ...string) string) []Status {
 	all = slices.Clone(all)
 	for i := range all {
@@ -89,7 +89,7 @@ func (j Status) commandCell(args []string) show.Cell {
 	return show.Cell{Text: "  " + format(args...), Command: true}
 }
 
-// inline returns a cell's text for use within a sentence.
+// inline returns a cell's text for use within a sentence. A command loses its indentation and gets backquotes.
 func inline(c show.Cell) string {
 	if c.Command {
 		return "`" + strings.TrimSpace(c.Text) + "`"
@@ -111,8 +111,8 @@ func (j Status) unfinishedSummary() (c show.Cell) {
 	return c
 }
 
-// label summarizes all of the job's entries that have the same kind as e. It returns "" if the job's
-// state already shows them.
+// label summarizes all of the job's entries that have the same kind as e, as in "2 missed ticks". It returns
+// "" for the job's current problem, which its state already shows, and if no missed ticks are counted.
 func (j Status) label(e health.Entry) string {
 	missed, _ := health.CountMissed(j.Missed)
 	switch {

@@ -31,7 +31,7 @@ func chooseAdvice(f *Facts, s story) []Step {
 // copyProgress returns the steps that copy the old lock's progress, if the job may have been renamed. They
 // replace a suggested run, which would repeat earlier work. Any other suggested command follows them.
 func copyProgress(f *Facts, s story) (steps []Step) {
-	if f.Replaced == nil {
+	if !f.mayBeRenamed() {
 		return nil
 	}
 	text, moves := health.MoveProgress(f.Spec.Name, f.State, *f.Replaced, f.Now)
@@ -50,14 +50,15 @@ func copyProgress(f *Facts, s story) (steps []Step) {
 }
 
 // closeCompletedTick applies if the handler finished, but the lock table could not record that. A run of the
-// tick would repeat its work, so the advice is to close the tick's entry, or else only a warning.
+// tick would repeat its work, so it returns the steps that close the tick's entry, or only a warning if there
+// are none. It returns nil if an operator has already closed the tick.
 func closeCompletedTick(f *Facts, s story) []Step {
-	if !s.leadsWithTick() || !completedOnlyInHistory(f) || closure(f) != nil {
+	if !s.leadsWithTick() || !completedOnlyInHistory(f) || tickClosure(f) != nil {
 		return nil
 	}
 	for _, e := range f.shown.All() {
 		steps := entrySteps(f, e)
-		if e.Ran && len(steps) > 0 {
+		if e.Ran && len(steps) > 0 { // Ran marks the entry of a tick whose handler completed
 			return steps
 		}
 	}
@@ -69,22 +70,22 @@ func closeCompletedTick(f *Facts, s story) []Step {
 // can still record the completion.
 func completedOnlyInHistory(f *Facts) bool {
 	_, completed := f.completion()
-	alive := f.State.Held() && !f.holderDied()
-	if !completed || alive || f.State.Chain != nil {
+	if !completed || f.holderAlive() || f.State.Chain != nil {
 		return false
 	}
-	return f.Tick.After(f.State.Tick) && health.LastRun(f.State).Tick.Equal(f.Tick)
+	return f.afterCompletedTick() && health.LastRun(f.State).Tick.Equal(f.Tick)
 }
 
 // followList returns the remedy that the list of unfinished work has for the tick. If the finding suggests a
 // run, the remedy for that run's tick replaces it, so that the diagnosis has only one command for that work.
+// It returns nil if the list has no such remedy, or if the finding's suggestion should stay.
 func followList(f *Facts, s story) []Step {
 	suggested := s.lead.next.Command
 	tick := f.Tick
 	suggestionOutdated := s.leadsWithTick() && f.superseded()
 	switch {
 	case s.lead.irreplaceable, s.tick.reason == NotDue, f.Lost != "":
-		return nil
+		return nil // no listed remedy does the work, no work was due, or the job cannot be run
 	case suggested.effect == runs:
 		tick = suggested.tick
 	case suggested.exists() && !suggestionOutdated:
@@ -94,7 +95,7 @@ func followList(f *Facts, s story) []Step {
 		if !e.Includes(tick) || !hasRemedy(f, e) {
 			continue
 		}
-		// The suggestion is the same command, and its text knows the cause.
+		// Keep the suggestion: it is the same command, and its text names the cause.
 		if suggested.effect == runs && e.Remedy.Action == health.RunTick {
 			return nil
 		}
@@ -103,7 +104,8 @@ func followList(f *Facts, s story) []Step {
 	return nil
 }
 
-// solveLeadingProblem applies if a problem of the job matters more than the tick.
+// solveLeadingProblem returns the suggestion for a problem of the job that matters more than the tick, or nil
+// if there is no such problem.
 func solveLeadingProblem(_ *Facts, s story) []Step {
 	if s.leadsWithTick() {
 		return nil
@@ -111,27 +113,28 @@ func solveLeadingProblem(_ *Facts, s story) []Step {
 	return []Step{s.lead.next}
 }
 
-// awaitCoveringRun applies if a later tick is running, and its interval includes this tick.
+// awaitCoveringRun advises waiting instead of the suggested run, if a later tick is running and its interval
+// includes this tick. Otherwise it returns nil.
 func awaitCoveringRun(f *Facts, s story) []Step {
 	run := f.State.Run
-	alive := f.State.Held() && !f.holderDied() && run != nil
+	alive := f.holderAlive() && run != nil
 	needsRun := s.tick.next.Command.effect == runs && !s.tick.irreplaceable
 	if !alive || !needsRun || !f.CatchesUp() {
 		return nil
 	}
 	newer := run.Tick.After(f.State.Tick) && run.Tick.After(f.Tick)
-	withinCatchUp := f.Tick.After(f.NextSince)
-	if !newer || f.superseded() || !withinCatchUp {
+	if !newer || f.superseded() || !f.withinCatchUp() {
 		return nil
 	}
 	text := fmt.Sprintf("The run in progress, for tick %s, covers this interval. Wait for that run, or watch it:", f.words.Tick(run.Tick))
 	return []Step{f.watch().introduce(text)}
 }
 
-// rerunPassedTick suggests a forced rerun if a later tick has completed without doing this tick's work. The
-// text says how certain that is.
+// rerunPassedTick suggests a forced rerun if a later tick has completed without doing this tick's work, and no
+// operator has closed the tick. Otherwise it returns nil. The text says how certain it is that the work is
+// missing.
 func rerunPassedTick(f *Facts, s story) []Step {
-	if !passed(f, s) || settled(f, s) {
+	if !overtaken(f, s) || closedOrCovered(f, s) {
 		return nil
 	}
 	text := "No recorded run covered this tick. If it is still needed, run it:"
@@ -140,29 +143,32 @@ func rerunPassedTick(f *Facts, s story) []Step {
 	case !f.CatchesUp():
 		text = "A later tick has completed. If this tick is still needed, run it:"
 	case cover.gap != nil:
-		text = uncovered(f, cover.gap)
+		text = gapAdvice(f, cover.gap)
 	case !cover.nextStart.IsZero():
 		text = fmt.Sprintf("No recorded run covered this tick: the next recorded interval starts at %s. If the tick is still needed, run it:", f.words.Tick(cover.nextStart))
 	}
-	return cautiously(f, s, f.forceTick().introduce(text))
+	return withLogCheck(f, s, f.forceTick().introduce(text))
 }
 
-// followSuggestion applies if the tick's finding suggests a command.
+// followSuggestion returns the step that the tick's finding suggests. It returns nil if that step has no
+// command, or if the tick is closed or covered.
 func followSuggestion(f *Facts, s story) []Step {
-	if !s.tick.next.Command.exists() || settled(f, s) {
+	if !s.tick.next.Command.exists() || closedOrCovered(f, s) {
 		return nil
 	}
-	return cautiously(f, s, s.tick.next)
+	return withLogCheck(f, s, s.tick.next)
 }
 
-// freeDeadHolder applies if the tick needs nothing, but another run crashed and still holds the lock.
+// freeDeadHolder returns the step that recovers the lock, if the tick needs nothing but another run crashed
+// and still holds the lock. It returns nil if the job is paused, if the holder completed the tick before it
+// died, or if an operator has closed the incident.
 func freeDeadHolder(f *Facts, s story) []Step {
 	if !f.awaitsTakeover() || completedOnlyInHistory(f) || f.Health.Closed != nil {
 		return nil
 	}
 	dead := f.forRun(f.State.Run)
 	takeover := awaitTakeover(dead)
-	text := fmt.Sprintf("%s However, the run of %s %s and still holds the lock. %s", tickVerdict(f, s), dead.name(), hasDied(f), takeover.Text)
+	text := fmt.Sprintf("%s However, the run of %s %s and still holds the lock. %s", tickVerdict(f, s), dead.name(), deathPhrase(f), takeover.Text)
 	return []Step{takeover.Command.introduce(text)}
 }
 
@@ -177,9 +183,9 @@ func doOtherWork(f *Facts, s story) []Step {
 	return nil
 }
 
-// passed reports whether a later tick has completed, although no run of this tick has. It is false for a tick
+// overtaken reports whether a later tick has completed, although no run of this tick has. It is false for a tick
 // that may never have been due, and for work that only the finding's own suggestion does.
-func passed(f *Facts, s story) bool {
+func overtaken(f *Facts, s story) bool {
 	reason := s.tick.reason
 	switch {
 	case !f.superseded(), s.tick.irreplaceable, reason == NotDue, s.says(neverDue):
@@ -191,47 +197,50 @@ func passed(f *Facts, s story) bool {
 	}
 }
 
-// settled reports whether an operator has closed the tick, or a later run has done its work.
-func settled(f *Facts, s story) bool {
-	covered := passed(f, s) && coveredBy(f) != ""
-	return closure(f) != nil || covered
+// closedOrCovered reports whether an operator has closed the tick, or a later run has done its work.
+func closedOrCovered(f *Facts, s story) bool {
+	covered := overtaken(f, s) && coveredBy(f) != ""
+	return tickClosure(f) != nil || covered
 }
 
-// closure returns the record of an operator who closed the tick, or nil. It is also nil if the list still has
+// tickClosure returns the record of an operator who closed the tick, or nil. It is also nil if the list still has
 // an entry for the tick, because that evidence is newer than the closure.
-func closure(f *Facts) *health.Closure {
+func tickClosure(f *Facts) *health.Closure {
 	c, found := f.Health.Closures.Of(f.Tick)
-	if !found || len(f.all.Of(f.Tick).Entries) > 0 {
+	if !found || f.tickListed() {
 		return nil
 	}
 	return &c
 }
 
-// tickVerdict returns the advice for a tick that needs no command.
+// tickVerdict returns the advice for a tick that needs no command. It says "Nothing to do" only if the whole
+// job needs no action, and "Nothing to do for that tick" if other work remains.
 func tickVerdict(f *Facts, s story) string {
 	nothing := "Nothing to do for that tick"
 	if nothingToDo(f) {
 		nothing = "Nothing to do"
 	}
-	c := closure(f)
+	closed := tickClosure(f)
 	switch {
 	case f.rerunUnfinished() && f.State.Rerun.Tick.Equal(f.Tick):
 		return "Its forced rerun has not finished."
-	case c != nil:
-		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, c.By, f.words.Time(c.At), c.Reason)
-	case settled(f, s):
+	case closed != nil:
+		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, closed.By, f.words.Time(closed.At), closed.Reason)
+	case closedOrCovered(f, s): // covered, because the tick is not closed
 		return fmt.Sprintf("%s: %s covered this tick.", nothing, coveredBy(f))
 	case s.tick.next.Text != "":
 		return s.tick.next.Text
-	case len(f.all.Of(f.Tick).Entries) > 0:
+	case f.tickListed():
 		return "Some of its work is unfinished, as the notes say."
 	}
 	return nothing + "."
 }
 
-// nothingToDo reports whether the whole job needs no action. It also considers the evidence that only
-// this command reads.
+// nothingToDo reports whether the whole job needs no action. In addition to the job's health and unfinished
+// work, it considers a disabled schedule, an unfinished rerun, and any failed request, dead holder or failed
+// last run that no operator has closed.
 func nothingToDo(f *Facts) bool {
+	// With Completed, lastFailure also reports a failed run of this tick.
 	failed := f.FailedRequest != nil || f.awaitsTakeover() || lastFailure(f, Completed) != ""
 	failureOpen := failed && f.Health.Closed == nil
 	if f.Disabled || failureOpen || f.rerunUnfinished() {
@@ -240,10 +249,10 @@ func nothingToDo(f *Facts) bool {
 	return f.all.Empty() && !f.Health.NeedsAttention()
 }
 
-// cautiously returns the step, with a warning if it runs an adopted function's unrecorded tick. The function
+// withLogCheck returns the step, with a warning if it runs an adopted function's unrecorded tick. The function
 // may have run that tick without the lock, so the operator must check the log first. A step that closes the
 // tick then follows, if the list has one.
-func cautiously(f *Facts, s story, step Step) []Step {
+func withLogCheck(f *Facts, s story, step Step) []Step {
 	mayHaveRun := f.Adopted() && f.Due && f.unrecorded() && s.tick.reason != Gap
 	if !mayHaveRun || step.Command.effect != runs {
 		return []Step{step}

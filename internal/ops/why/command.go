@@ -30,7 +30,7 @@ func (c Command) MarshalText() ([]byte, error) { return []byte(c.line), nil }
 
 func (c Command) exists() bool { return c.line != "" }
 
-// introduce returns a step with the command.
+// introduce returns a step that shows the text, and then the command.
 func (c Command) introduce(text string) Step { return Step{Text: text, Command: c} }
 
 // command builds a solotick command for this job.
@@ -38,7 +38,7 @@ func (f *Facts) command(verb string, flags ...string) Command {
 	return Command{line: f.FormatCommand(append([]string{verb, f.Spec.Name}, flags...)...)}
 }
 
-// change builds a command that needs the operator's reason.
+// change builds a command that ends with `--reason ...`, a placeholder for the operator's reason.
 func (f *Facts) change(verb string, flags ...string) Command {
 	return f.command(verb, append(slices.Clip(flags), "--reason", "...")...)
 }
@@ -47,16 +47,17 @@ func (f *Facts) watch() Command {
 	return Command{line: f.command("watch").line, effect: awaits}
 }
 
-// inspect builds the command that shows what is wrong with the job's deployment.
+// inspect builds the command that shows what is wrong with the job's deployment: scan for a discovered job,
+// and check for any other.
 func (f *Facts) inspect() Command {
-	if f.Found == nil {
+	if !f.discovered() {
 		return f.command("check")
 	}
 	return Command{line: f.FormatCommand("scan", f.Found.Function.Name)}
 }
 
-// run builds a `solotick run` command that processes a tick, or a `solotick exec` command if the job
-// has no known Lambda function.
+// run builds a `solotick run` command, or a `solotick exec` command if the job has no known Lambda function.
+// Only the flags appear in the command line. The tick argument records which tick they select.
 func (f *Facts) run(tick time.Time, flags ...string) Command {
 	line := f.command("run", flags...).line
 	if !f.deployed() {
@@ -68,7 +69,8 @@ func (f *Facts) run(tick time.Time, flags ...string) Command {
 // runTick builds a command that runs the tick, unless it is completed by then.
 func (f *Facts) runTick() Command { return f.run(f.Tick, f.tickFlags()...) }
 
-// forceTick builds a command that runs even a completed tick.
+// forceTick builds a command that runs even a completed tick. It omits --force for a job without ticks or
+// without a known function.
 func (f *Facts) forceTick() Command {
 	if f.Tickless || !f.deployed() { // `solotick exec` has no --force flag
 		return f.runTick()
@@ -86,7 +88,8 @@ func (f *Facts) tickFlags() []string {
 	if !f.deployed() && completed {
 		return nil
 	}
-	return []string{"--tick", exact(f.Tick)}
+	return []string{"--tick", exactTime(f.Tick)}
 }
 
-func exact(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+// exactTime formats a time for a flag, in UTC and without rounding.
+func exactTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

@@ -23,7 +23,7 @@ func coverageOf(f *Facts) (c coverage) {
 	for _, d := range f.Since {
 		switch d := d.(type) {
 		case events.RunEnded:
-			tick := cmp.Or(d.RunsTick, d.Tick)
+			tick := cmp.Or(d.RunsTick, d.Tick) // RunsTick is set if the run processed another tick than its own
 			unknownInterval := d.Forced && d.Since.IsZero()
 			if d.Outcome != string(singleton.Completed) || tick.Before(f.Tick) || unknownInterval {
 				continue
@@ -31,7 +31,7 @@ func coverageOf(f *Facts) (c coverage) {
 			if d.Since.Before(f.Tick) { // the run's interval includes the tick
 				return coverage{by: "the run for tick " + f.words.Tick(tick)}
 			}
-			c.nextStart = cmp.Or(c.nextStart, d.Since)
+			c.nextStart = cmp.Or(c.nextStart, d.Since) // keep the first, because the events are oldest first
 		case events.Gap:
 			if f.Tick.After(d.From) && !f.Tick.After(d.To) {
 				c.gap = &d
@@ -52,7 +52,8 @@ func coverageOf(f *Facts) (c coverage) {
 	return c
 }
 
-// coveredBy describes the later run that did the tick's work, or returns "".
+// coveredBy describes the later run that did the tick's work, as in "the run for tick T". It returns "" if no
+// run did, or if the job does not catch up.
 func coveredBy(f *Facts) string {
 	if !f.CatchesUp() {
 		return ""
@@ -80,25 +81,26 @@ func covered(f *Facts) *finding {
 	}
 	found := &finding{reason: supersededReason(f), text: noRecordedRun(f)}
 	if found.reason == Gap {
-		found.next = f.forceTick().introduce(uncovered(f, coverageOf(f).gap))
+		found.next = f.forceTick().introduce(gapAdvice(f, coverageOf(f).gap))
 	}
 	return found
 }
 
-// skippedByOperator diagnoses a tick that an operator skipped with `solotick progress --skip`,
-// unless a run has processed the tick's work since.
+// skippedByOperator diagnoses a tick in a gap that an operator caused with `solotick progress --skip`. It
+// returns nil if the tick is in no gap, if a run has processed its work since, or if the CatchUp limit caused
+// the gap.
 func skippedByOperator(f *Facts) *finding {
 	gap := coverageOf(f).gap
 	if gap == nil {
 		return nil
 	}
-	// A gap from --skip ends exactly at gap.Tick. A gap that ends earlier was caused by the CatchUp
-	// limit, not by an operator.
+	// A gap from --skip ends exactly at gap.Tick. Any other gap is attributed to the CatchUp limit, but
+	// only if a later tick has completed, because that limit needs a later run.
 	endsAtTick := gap.Tick.Equal(gap.To)
 	if !endsAtTick && f.superseded() {
 		return nil
 	}
-	by := "an operator"
+	by := "an operator" // unless the history says who and why
 	for _, d := range f.Since {
 		skip, isChange := d.(events.ControlChanged)
 		if isChange && skip.Control == events.ControlSkip && skip.Tick.Equal(gap.To) {
@@ -107,24 +109,24 @@ func skippedByOperator(f *Facts) *finding {
 	}
 	return &finding{
 		reason: Gap, text: fmt.Sprintf("%s was skipped by %s.", f.name(), by), says: skippedOnPurpose,
-		next: f.forceTick().introduce(uncovered(f, gap)),
+		next: f.forceTick().introduce(gapAdvice(f, gap)),
 	}
 }
 
-// uncovered describes a gap, and introduces the command that runs the tick.
-func uncovered(f *Facts, gap *events.Gap) string {
+// gapAdvice describes a gap, and introduces the command that runs the tick.
+func gapAdvice(f *Facts, gap *events.Gap) string {
 	return "No run covered " + f.words.Interval("the time from ", gap.From, gap.To) + ". To run this tick:"
 }
 
-// nextCovers returns advice for an unprocessed tick, such as whether the next tick will catch up on
-// the work.
-func nextCovers(f *Facts) string {
+// catchUpAdvice introduces the command that runs an unprocessed tick. If a next tick is expected, the text
+// says whether that tick will catch up on the work.
+func catchUpAdvice(f *Facts) string {
 	switch {
 	case f.Tick.IsZero():
 		return "To run it again:"
 	case f.Disabled:
 		return "To run it now:"
-	case f.Tick.After(f.NextSince) && f.CatchesUp():
+	case f.withinCatchUp() && f.CatchesUp():
 		return "The next tick will cover this interval. To run it now:"
 	}
 	return "The next tick will not cover this interval. To run it now:"

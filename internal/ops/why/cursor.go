@@ -52,15 +52,15 @@ func positions(f *Facts) (all []position) {
 	if rerunUnfinished {
 		tick := state.Rerun.Tick
 		all = append(all, position{
-			subject: "The rerun of " + f.words.Tick(tick), lock: state, cursor: state.Rerun.Cursor, flags: []string{"--tick", exact(tick)},
-			restart: f.run(tick, "--tick", exact(tick), "--force", "--restart"), ownsLastRun: rerunRanLast,
+			subject: "The rerun of " + f.words.Tick(tick), lock: state, cursor: state.Rerun.Cursor, flags: []string{"--tick", exactTime(tick)},
+			restart: f.run(tick, "--tick", exactTime(tick), "--force", "--restart"), ownsLastRun: rerunRanLast,
 		})
 	}
 	return all
 }
 
-// isHandlerCursor reports whether a cursor is in the handler's own format, so that only its author can
-// choose another.
+// isHandlerCursor reports whether a cursor is in the handler's own format, so that only its author can choose
+// another. It is false for an empty cursor, a mark of a loop's end, and the cursor of an item loop.
 func isHandlerCursor(cursor string) bool {
 	_, err := itemloop.Parse(cursor)
 	isItemCursor := err == nil
@@ -109,7 +109,8 @@ func moveCursor(f *Facts) []Step {
 	return []Step{f.change("progress", "--set-cursor", "CURSOR").introduce("If every run fails at this cursor, set a new cursor (or use --clear-cursor or --skip instead):")}
 }
 
-// acceptOrRestartLoops returns the two remedies for a handler that started a second loop.
+// acceptOrRestartLoops returns two alternative remedies for each position at which the handler was refused a
+// second loop, or nil if there is none.
 func acceptOrRestartLoops(f *Facts) (steps []Step) {
 	for _, p := range positions(f) {
 		if itemloop.IsRefused(p.cursor) {
@@ -131,12 +132,12 @@ func skipFailedItems(f *Facts) (steps []Step) {
 			subject += fmt.Sprint(" of partition ", item.Partition.Index)
 			lock = item.Partition.State
 		}
-		if !item.Rerun.IsZero() {
+		if !item.Rerun.IsZero() { // the item failed in a forced rerun, which has a separate cursor
 			lock.Cursor = lock.Rerun.Cursor // lock is a copy
 		}
-		// The run's error has this command too, but the lock item stores only the start of the error.
-		cursor, _ := itemloop.Parse(lock.Cursor)
+		cursor, _ := itemloop.Parse(lock.Cursor)               // a failed item implies the cursor of an item loop
 		if cursor.Skips > 0 && !cursor.Paged && !lock.Held() { // --set-cursor rejects a held lock
+			// The run's error has this command too, but the lock item stores only the start of the error.
 			beforeSkips := itemloop.Cursor{After: cursor.BeforeSkips}.String()
 			flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", beforeSkips) // instead of --skip-item
 			text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), cursor.Skips)
@@ -160,22 +161,25 @@ func unblockLists(f *Facts) (steps []Step) {
 		cursor, err := itemloop.Parse(p.cursor)
 		run := p.lock.Prev
 		failed := !p.lock.Held() && run != nil && Reason(run.Outcome) == Failed
-		if err != nil || p.cursor == "" || !p.ownsLastRun || !failed {
+		noItemLoop := err != nil || p.cursor == ""
+		if noItemLoop || !p.ownsLastRun || !failed {
 			continue
 		}
 		switch {
-		case cursor.Cycled(run.Err): // an edit makes the loop forget the repeated token, which may now be correct
+		case cursor.Cycled(run.Err): // the list repeated a page token
+			// Setting the same cursor makes the loop forget that token, which may now be correct.
 			steps = append(steps, p.edit(f, p.cursor).introduce(proceed))
-		case cursor.Token != "" && !itemloop.Blames(run.Err, cursor.Next):
-			flags := append([]string{"--set-cursor", itemloop.Cursor{Paged: true}.String()}, p.flags...)
+		case cursor.Token != "" && !itemloop.Blames(run.Err, cursor.Next): // the error is not about the next item
+			firstPage := itemloop.Cursor{Paged: true}.String()
+			flags := append([]string{"--set-cursor", firstPage}, p.flags...)
 			steps = append(steps, f.change("progress", flags...).introduce(restart))
 		}
 	}
 	return steps
 }
 
-// resumeRerun returns the command that continues an unfinished forced rerun. It is zero if there is no
-// such rerun, or if the rerun is running.
+// resumeRerun returns the command that continues an unfinished forced rerun. It is zero if there is no such
+// rerun, if the rerun is running, or if the job has no known function.
 func resumeRerun(f *Facts) Command {
 	_, flags := f.words.Rerun(f.State, f.Now)
 	if flags == nil || !f.deployed() {

@@ -98,7 +98,8 @@ func Decide(facts Facts) Diagnosis {
 	return d
 }
 
-// explainTick returns the finding of the first rule that applies. Proven causes come before likely causes.
+// explainTick returns the finding of the first rule that applies, and is never nil. A rule returns nil if it
+// does not apply. Proven causes come before likely causes.
 func explainTick(f *Facts) *finding {
 	for _, rule := range []func(*Facts) *finding{
 		broken, inFuture, beforeEpoch,
@@ -151,14 +152,14 @@ func lostJob(f *Facts, tick *finding) *finding {
 // advice about the tick would have no effect. It returns nil if there is no such problem, or if the tick is
 // running, blocked or paused.
 func obstacle(f *Facts, tick *finding) *finding {
-	uncompleted := f.Tick.After(f.State.Tick)
+	uncompleted := f.afterCompletedTick()
 	found := &finding{reason: Blocked, next: f.inspect().introduce("After you correct the deployment, check it:"), says: jobFailing}
 	switch {
 	case tick.reason == Running, tick.reason == Blocked, tick.reason == Paused:
 		return nil
-	case f.Latest && f.Problem != "":
+	case f.Latest && f.Problem != "": // the job's settings or lock item are invalid
 		found.text = fmt.Sprintf("%s cannot run: %s.", f.Spec.Name, f.Problem)
-	case uncompleted && f.State.Chain != nil && len(f.NotContinued) > 0:
+	case uncompleted && f.State.Chain != nil && len(f.NotContinued) > 0: // the observer cannot continue the long job
 		found.text = fmt.Sprintf("%s is unfinished and cannot continue: %s.", f.name(), f.NotContinued[0])
 		found.says = notContinued
 	case uncompleted && f.Health.Obstacle != "":
@@ -183,7 +184,8 @@ func failsUnproven(f *Facts) bool {
 // reason code still describes the tick.
 func laterFailure(f *Facts, tick *finding) *finding {
 	tickCompleted := !f.Tick.IsZero() && !f.State.Tick.Before(f.Tick)
-	if !f.Latest || !tickCompleted || tick.reason == Gap || f.Health.Closed != nil {
+	incidentClosed := f.Health.Closed != nil
+	if !f.Latest || !tickCompleted || tick.reason == Gap || incidentClosed {
 		return nil
 	}
 	if f.holderDied() {
@@ -191,7 +193,7 @@ func laterFailure(f *Facts, tick *finding) *finding {
 		return &finding{reason: tick.reason, text: dead.text, next: dead.next}
 	}
 	text := lastFailure(f, tick.reason)
-	if text == "" || f.State.Held() {
+	if text == "" || f.State.Held() { // no run has failed, or a newer run is in progress
 		return nil
 	}
 	run := f.State.Prev
@@ -201,7 +203,9 @@ func laterFailure(f *Facts, tick *finding) *finding {
 	}
 }
 
-// outageCause returns a sentence that names an outage of the lock table as the cause, or "".
+// outageCause returns a sentence, with a leading space, that names an outage of the lock table as the cause.
+// It returns "" if no outage dropped the tick, if the main text is not about the tick, or if the tick has
+// completed.
 func outageCause(f *Facts, s story) string {
 	if !droppedByOutage(f) || !s.leadsWithTick() || s.tick.reason == Completed {
 		return ""
@@ -212,5 +216,5 @@ func outageCause(f *Facts, s story) string {
 // droppedByOutage reports whether the lock table was failing, and no run of the tick acquired the lock.
 func droppedByOutage(f *Facts) bool { return !f.TableFailed.IsZero() && f.neverLocked() }
 
-// sentence capitalizes an ASCII phrase and adds a period.
+// sentence capitalizes an ASCII phrase, which must not be empty, and adds a period.
 func sentence(phrase string) string { return strings.ToUpper(phrase[:1]) + phrase[1:] + "." }

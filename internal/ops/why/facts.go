@@ -21,7 +21,7 @@ func (f *Facts) Remember(r *control.Record) {
 		return
 	}
 	recorded := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
-	var source events.Kind
+	var source events.Kind // only the start event knows what started the run
 	for i, d := range f.Runs {
 		event := d.About()
 		otherRun := event.RequestID != r.RequestID || event.At.Before(r.Started)
@@ -55,8 +55,9 @@ func (f *Facts) SortRuns() {
 }
 
 // BetterTick returns another tick to diagnose, if it explains the job's current state better than the
-// diagnosis of f.Tick does. Otherwise it returns the zero time. The candidates are, in order: a long job's
-// unfinished tick, the completed tick whose run covered f.Tick, and a tick that the last run left unfinished.
+// diagnosis of f.Tick does. It returns the zero time if there is none, or if the operator asked about a
+// specific time. The candidates are, in order: a long job's unfinished tick, the completed tick whose run
+// covered f.Tick, and a tick that the last run left unfinished.
 func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 	lock := f.State
 	if !f.Latest {
@@ -65,7 +66,7 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 	if lock.Chain != nil && !lock.Chain.Tick.Equal(f.Tick) {
 		return lock.Chain.Tick
 	}
-	last := cmp.Or(lock.Run, lock.Prev)
+	last := cmp.Or(lock.Run, lock.Prev) // the current run, or else the previous run
 	if last == nil {
 		return time.Time{}
 	}
@@ -74,7 +75,7 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 		return lock.Tick
 	}
 	lastCompleted := !last.Tick.After(lock.Tick)
-	lastRunning := lock.Held() && !f.holderDied()
+	lastRunning := f.holderAlive()
 	if lastCompleted || last.Tick.Equal(f.Tick) || lastRunning {
 		return time.Time{}
 	}
@@ -90,11 +91,11 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 	return time.Time{}
 }
 
-// InStoredGap reports whether the tick is in the unprocessed interval (gap) stored in the lock
-// item.
+// InStoredGap reports whether the tick is in the unprocessed interval (gap) stored in the lock item. It is
+// false if the gap has no start, or if the tick is later than the last completed tick.
 func (f *Facts) InStoredGap() bool {
 	g := f.State.Gap
-	if g == nil || g.From.IsZero() || f.Tick.After(f.State.Tick) {
+	if g == nil || g.From.IsZero() || f.afterCompletedTick() {
 		return false
 	}
 	// The stored bounds are rounded outward to whole seconds.
@@ -111,7 +112,7 @@ func (f *Facts) forRun(r *control.Record) *Facts {
 	return &other
 }
 
-// name returns the job's name followed by the tick, for use as the subject of a message.
+// name returns the job's name followed by the tick, if there is one, for use as the subject of a message.
 func (f *Facts) name() string {
 	if f.Tick.IsZero() {
 		return f.Spec.Name
@@ -125,6 +126,27 @@ func (f *Facts) deployed() bool { return f.Function != "" }
 // superseded reports whether a run of a later tick has completed.
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
 
+// afterCompletedTick reports whether the tick is later than the lock item's last completed tick.
+func (f *Facts) afterCompletedTick() bool { return f.Tick.After(f.State.Tick) }
+
+// withinCatchUp reports whether the tick is recent enough for the CatchUp limit of the next run.
+func (f *Facts) withinCatchUp() bool { return f.Tick.After(f.NextSince) }
+
+// tickListed reports whether the job's unfinished work has an entry for the tick.
+func (f *Facts) tickListed() bool { return len(f.all.Of(f.Tick).Entries) > 0 }
+
+// discovered reports whether the job was found among the account's functions, and not in a stack's manifest.
+func (f *Facts) discovered() bool { return f.Found != nil }
+
+// mayBeRenamed reports whether the job may have had another lock under an earlier name.
+func (f *Facts) mayBeRenamed() bool { return f.Replaced != nil }
+
+// jobPaused reports whether a pause is in effect. State.Paused is then nil if the pause record is invalid.
+func (f *Facts) jobPaused() bool { return f.State.Rests }
+
+// holderAlive reports whether a run holds the lock and shows no sign of having died.
+func (f *Facts) holderAlive() bool { return f.State.Held() && !f.holderDied() }
+
 // rerunUnfinished reports whether a forced rerun is running, or waits for an operator to resume it.
 func (f *Facts) rerunUnfinished() bool { return f.State.Rerun != nil && !f.State.Rerun.Done }
 
@@ -134,7 +156,7 @@ func (f *Facts) holderDied() bool {
 }
 
 // awaitsTakeover reports whether a dead holder blocks a job that is not paused.
-func (f *Facts) awaitsTakeover() bool { return !f.State.Rests && f.holderDied() }
+func (f *Facts) awaitsTakeover() bool { return !f.jobPaused() && f.holderDied() }
 
 // unrecorded reports whether nothing shows that the tick reached the function.
 func (f *Facts) unrecorded() bool {
@@ -144,7 +166,7 @@ func (f *Facts) unrecorded() bool {
 // predatesAdoption reports whether the tick may have run before the function became a job: it was due, it has
 // no record, and nothing shows that the function was already a job then.
 func (f *Facts) predatesAdoption() bool {
-	if f.Found == nil || f.Replaced != nil || !f.Due || f.wasJobAtTick() {
+	if !f.discovered() || f.mayBeRenamed() || !f.Due || f.wasJobAtTick() {
 		return false
 	}
 	mayBeEarlier := f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy)
@@ -162,7 +184,7 @@ func (f *Facts) wasJobAtTick() bool {
 // installation's table can explain it. It is false for a job that may have been renamed.
 func (f *Facts) neverLocked() bool {
 	locked := slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().Token > 0 })
-	return f.Found != nil && f.Replaced == nil && !locked
+	return f.discovered() && !f.mayBeRenamed() && !locked
 }
 
 // completion returns the newest run that completed the tick.
@@ -179,7 +201,7 @@ func (f *Facts) completion() (_ events.RunEnded, found bool) {
 // duplicate or superseded delivery only if there is no other run.
 func (f *Facts) mostRelevantRun() (found events.Detail) {
 	for _, d := range f.Runs {
-		r, _ := d.(events.RunEnded)
+		r, _ := d.(events.RunEnded) // a run that has only started has no outcome, so it is relevant
 		if r.Outcome != string(singleton.Duplicate) && r.Outcome != string(singleton.Superseded) {
 			return d
 		}
@@ -191,13 +213,18 @@ func (f *Facts) mostRelevantRun() (found events.Detail) {
 }
 
 // errorOf returns a run's error. The lock item shortens errors, so for the last run of the job or of its worst
-// partition, it returns the history's copy if that is complete. It recognizes that run by its pointer.
+// partition, it returns the history's copy if that is complete. The argument must then be the pointer from
+// f.State, not a copy.
 func (f *Facts) errorOf(r *control.Record) string {
-	if !f.hasWholeError() || r != health.Worst(f.State, f.Now).State.Prev {
+	if !f.hasWholeError() || r != f.lastRunOfWorst() {
 		return r.Err
 	}
 	return f.WholeError
 }
+
+// lastRunOfWorst returns the previous run of the job, or of the partition that best explains why the tick is
+// unfinished. It is nil if there is no such run. WholeError belongs to this run.
+func (f *Facts) lastRunOfWorst() *control.Record { return health.Worst(f.State, f.Now).State.Prev }
 
 // hasWholeError reports whether the history has a copy of the last run's error, and has not cut off its end,
 // which may be the cause.

@@ -16,8 +16,8 @@ const maxWait = 2 * time.Minute
 
 const waitOrWatch = "Wait for it, or watch it:"
 
-// holding diagnoses a tick whose run still holds the lock. If there is no tick to explain, it
-// describes whichever run holds the lock.
+// holding diagnoses a tick whose run still holds the lock. If there is no tick to explain, it describes
+// whichever run holds the lock. It returns nil if the lock is free, or held for another tick.
 func holding(f *Facts) *finding {
 	s := f.State
 	ownRun := s.Run != nil && s.Run.Tick.Equal(f.Tick)
@@ -30,7 +30,7 @@ func holding(f *Facts) *finding {
 	switch {
 	case f.holderDied():
 		return &finding{
-			reason: DeadHolder, text: fmt.Sprintf("The run of %s %s: the lock is held by %s, last heartbeat %s.", f.name(), hasDied(f), holder, heartbeat),
+			reason: DeadHolder, text: fmt.Sprintf("The run of %s %s: the lock is held by %s, last heartbeat %s.", f.name(), deathPhrase(f), holder, heartbeat),
 			next: awaitTakeover(f),
 		}
 	case health.Holder(s, f.Now) == phase.Unknown:
@@ -52,9 +52,9 @@ func holding(f *Facts) *finding {
 	}
 }
 
-// hasDied returns "has died" if the holder's crash is confirmed, and "seems to have died"
+// deathPhrase returns "has died" if the holder's crash is confirmed, and "seems to have died"
 // otherwise.
-func hasDied(f *Facts) string {
+func deathPhrase(f *Facts) string {
 	if f.Dead {
 		return "has died"
 	}
@@ -91,7 +91,8 @@ func awaitTakeover(f *Facts) Step {
 }
 
 // queued diagnoses a tick that is queued in the lock item, waiting for another run to finish. It returns nil
-// if the tick has already saved a cursor and the lock is free, because the tick's own run then explains more.
+// for any other tick. It also returns nil if the tick has already saved a cursor and the lock is free, because
+// the tick's own run then explains more.
 func queued(f *Facts) *finding {
 	s := f.State
 	started := !s.Held() && s.CursorTick.Equal(f.Tick)
@@ -124,21 +125,23 @@ func broken(f *Facts) *finding {
 	}
 }
 
-// paused diagnoses a tick that was due during the current pause, even if no skipped run was recorded.
+// paused diagnoses a tick that was due during the current pause, even if no skipped run was recorded. It
+// returns nil if the job is not paused, or if the tick was due before the pause.
 func paused(f *Facts) *finding {
-	s := f.State
-	dueBeforePause := s.Paused != nil && !f.Tick.IsZero() && s.Paused.At.After(f.Tick)
-	if !s.Rests || dueBeforePause {
+	pause := f.State.Paused
+	dueBeforePause := pause != nil && !f.Tick.IsZero() && pause.At.After(f.Tick)
+	if !f.jobPaused() || dueBeforePause {
 		return nil
 	}
 	because := "its pause record is invalid"
-	if s.Paused != nil {
-		because = "the job is paused " + f.words.Pause(*s.Paused)
+	if pause != nil {
+		because = "the job is paused " + f.words.Pause(*pause)
 	}
 	return &finding{reason: Paused, text: fmt.Sprintf("%s cannot run because %s.", f.name(), because), next: endOfPause(f)}
 }
 
-// endOfPause explains how to end the current pause.
+// endOfPause returns the step that resumes the paused job. Its text says when the pause expires, and which
+// missed work then runs. If the pause record is invalid, the step overwrites that record instead.
 func endOfPause(f *Facts) Step {
 	p := f.State.Paused
 	if p == nil {
@@ -153,7 +156,7 @@ func endOfPause(f *Facts) Step {
 	}
 	left := show.Between(f.Now, p.Until.Add(time.Minute/2), time.Minute) // to the nearest minute
 	if p.Until.Sub(f.Now) < time.Minute {
-		left = show.Between(f.Now, p.Until, 0)
+		left = show.Between(f.Now, p.Until, 0) // too short to round to minutes
 	}
 	return f.command("resume").introduce(fmt.Sprintf("The pause expires in %s, and %s. To resume now:", left, covers))
 }

@@ -12,22 +12,24 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// unfinished diagnoses a job with FinishWithin that has started a tick but not finished it. The
-// unfinished tick is either f.Tick or an earlier tick that f.Tick is waiting for.
+// unfinished diagnoses a job with FinishWithin that has started a tick but not finished it. If f.Tick is later
+// than the unfinished tick, the reason is Queued. It returns nil if the job has no unfinished tick, or if
+// f.Tick is not after the last completed tick.
 func unfinished(f *Facts) *finding {
-	c := f.State.Chain
-	if c == nil || !f.Tick.After(f.State.Tick) {
+	chain := f.State.Chain
+	if chain == nil || !f.afterCompletedTick() {
 		return nil
 	}
-	found := explainChain(f.forRun(&control.Record{Tick: c.Tick}))
-	if f.Tick.After(c.Tick) {
+	found := explainChain(f.forRun(&control.Record{Tick: chain.Tick}))
+	if f.Tick.After(chain.Tick) {
 		found.reason = Queued
 		found.text = f.name() + " is waiting for an earlier tick. " + found.text
 	}
 	return found
 }
 
-// explainChain diagnoses the unfinished tick. A halt matters more than a failed attempt, which then becomes a note.
+// explainChain diagnoses the unfinished tick, and is never nil. A halt matters more than a failed attempt,
+// which then becomes a note. With neither, the tick is in progress.
 func explainChain(f *Facts) *finding {
 	failure := failedAttempt(f)
 	halt := halted(f, failure != nil)
@@ -68,9 +70,9 @@ func halted(f *Facts, failing bool) *finding {
 	case f.deployed() && f.Spec.Partitions == 0 && len(lock.Partitions) > 0:
 		return halt(Blocked, "has unfinished partitions, but the job no longer sets Partitions",
 			skip.introduce("Deploy the job with Partitions until the tick is completed, or skip the tick:"))
-	case lock.Rests && lock.Paused != nil:
+	case f.jobPaused() && lock.Paused != nil:
 		return halt(Paused, "is suspended because the job is paused "+f.words.Pause(*lock.Paused), endOfPause(f))
-	case lock.Rests:
+	case f.jobPaused():
 		return halt(Paused, "is suspended because the job is paused", endOfPause(f))
 	case chain.StoppedBy != "" && f.Disabled:
 		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("To continue:"))
@@ -80,7 +82,7 @@ func halted(f *Facts, failing bool) *finding {
 		found := halt(Overdue, "is overdue: "+report.Cause, afterDeadline(f, report, failing))
 		found.says = jobFailing // the cause includes the failure
 		return found
-	case failing, waitEnd.IsZero(), report.Phase != phase.Delayed:
+	case failing, waitEnd.IsZero(), report.Phase != phase.Delayed: // the tick is not merely waiting
 		return nil
 	}
 	text := "The observer continues the tick after the wait. To end the wait now:"
@@ -99,7 +101,7 @@ func afterDeadline(f *Facts, report health.Report, failing bool) Step {
 		return newDeadline
 	case !health.WaitUntil(f.State, f.Now).IsZero():
 		return f.command("resume").introduce("To end the wait now:")
-	case health.Resumes(f.State, f.Now) && !report.Neglected(f.Now):
+	case health.Resumes(f.State, f.Now) && !report.Neglected(f.Now): // the observer keeps continuing the tick
 		return f.change("pause").introduce("If the cursor does not approach the end of the data, pause the job:")
 	}
 	return newDeadline
@@ -116,7 +118,7 @@ func failedAttempt(f *Facts) *finding {
 	case f.Dead && f.State.Held():
 		found.reason = DeadHolder
 		failure = "has died"
-	case failed && lock.Held():
+	case failed && lock.Held(): // for a held lock, a failure means missed heartbeats
 		found.reason = DeadHolder
 		failure = show.Failure(lock, f.Now)
 	case failed:
@@ -148,7 +150,8 @@ func failedAttempt(f *Facts) *finding {
 	return found
 }
 
-// movePartitionCursor returns the step for a partition that has failed at the handler's own cursor.
+// movePartitionCursor returns the step that sets a new cursor for a partition that has failed at the handler's
+// own cursor. It returns nil for any other partition, and if p is nil.
 func movePartitionCursor(f *Facts, p *control.Partition) []Step {
 	if p == nil || p.Status != control.PartitionFailed || !isHandlerCursor(p.State.Cursor) {
 		return nil

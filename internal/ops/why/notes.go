@@ -23,6 +23,7 @@ func allNotes(f *Facts, s story, steps []Step) []string {
 	)
 }
 
+// progressNote describes the progress of a long job's unfinished tick, or returns nil if there is none.
 func progressNote(f *Facts) []string {
 	s := f.State
 	if s.Chain == nil {
@@ -85,8 +86,8 @@ func manualOutcome(f *Facts, request *events.ControlChanged) singleton.Outcome {
 	return singleton.Outcome(run.Outcome)
 }
 
-// warnings quotes the warnings of the tick's runs, including those of continued runs and partitions.
-// It omits the runs that a completed rerun has replaced.
+// warnings quotes up to maxWarnings distinct warnings of the tick's runs, newest first, including those of
+// continued runs and partitions. It omits the runs that a completed rerun has replaced.
 func warnings(f *Facts) (notes []string) {
 	completions := 0
 	for _, d := range f.Runs {
@@ -118,7 +119,8 @@ func blockerNotes(f *Facts, s story) []string {
 	return notes
 }
 
-// disabledNote says that no further ticks will run, unless the main text does.
+// disabledNote says that a disabled job runs no further ticks. It returns nil if the job is enabled, or if the
+// main text, whose reason code is the argument, already says so. The main text always explains a lost job.
 func disabledNote(f *Facts, reason Reason) []string {
 	// The finding about an adopted function's disabled trigger says only that no run is recorded.
 	scheduleUnmentioned := reason != Disabled || f.Adopted()
@@ -137,14 +139,14 @@ func disabledNote(f *Facts, reason Reason) []string {
 
 // pauseNote says that the job is paused, unless the main text does.
 func pauseNote(f *Facts, reason Reason) []string {
-	s := f.State
+	pause := f.State.Paused
 	switch {
-	case !s.Rests, reason == Paused:
+	case !f.jobPaused(), reason == Paused:
 		return nil
-	case s.Paused == nil:
+	case pause == nil:
 		return []string{"The job cannot run because its pause record is invalid."}
 	default:
-		return []string{"The job is currently paused " + f.words.Pause(*s.Paused) + "."}
+		return []string{"The job is currently paused " + f.words.Pause(*pause) + "."}
 	}
 }
 
@@ -166,18 +168,20 @@ func holderNote(f *Facts, reason Reason) []string {
 	return []string{note + "."}
 }
 
-// healthNotes says whether the job is failing or overdue, in the words of its alerts.
+// healthNotes says whether the job is failing or overdue, in the words of its alerts, unless a finding says
+// so. For an unrecorded tick from before monitoring began, it explains why the job is not overdue.
 func healthNotes(f *Facts, s story) (notes []string) {
 	report := f.Health
 	reason := s.lead.reason
 	if report.Failure != "" && f.State.Chain != nil && !s.says(jobFailing) { // other failures are described with their run
 		notes = append(notes, "The job is failing: "+report.Failure+".")
 	}
+	notOverdue := report.Overdue.IsZero() // Overdue is the late tick
 	dueBeforeMonitoring := reason == NoTrace && f.Due && f.Tick.Before(report.Since)
 	switch {
-	case report.Overdue.IsZero() && dueBeforeMonitoring:
+	case notOverdue && dueBeforeMonitoring:
 		notes = append(notes, "This tick does not make the job overdue: it was due before a pause ended, or before the observer saw the current schedule.")
-	case report.Overdue.IsZero(), reason == Overdue, s.says(jobOverdue):
+	case notOverdue, reason == Overdue, s.says(jobOverdue):
 		// No note: the job is not overdue, or the main text says that it is.
 	case report.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless:
 		notes = append(notes, "The job is overdue, and no later tick has completed.")
@@ -193,7 +197,7 @@ func deploymentNotes(f *Facts, s story) (notes []string) {
 		notes = append(notes, "The function's "+f.MissingPolicy+".")
 	}
 	for i, text := range f.NotContinued {
-		if i > 0 || !s.says(notContinued) {
+		if i > 0 || !s.says(notContinued) { // the main text can name only the first problem
 			notes = append(notes, sentence(text))
 		}
 	}
@@ -210,7 +214,7 @@ func runCautions(f *Facts, s story, steps []Step) (notes []string) {
 	if !suggestsRun {
 		return nil
 	}
-	firstRun := f.Found != nil && f.Replaced == nil && f.State.Tick.IsZero()
+	firstRun := f.discovered() && !f.mayBeRenamed() && f.State.Tick.IsZero()
 	if firstRun && f.CatchesUp() {
 		notes = append(notes, "If you renamed the function or its trigger, a first run repeats earlier work. Copy the old lock's progress with `progress --start-from` first.")
 	}
@@ -225,7 +229,7 @@ func runCautions(f *Facts, s story, steps []Step) (notes []string) {
 // errorNote shows the history's copy of an error that the lock item has shortened, unless a finding or another
 // note shows it. If that copy is also cut off, the note refers to the log.
 func errorNote(f *Facts, s story) []string {
-	last := health.Worst(f.State, f.Now).State.Prev
+	last := f.lastRunOfWorst()
 	if f.WholeError == "" || last == nil {
 		return nil
 	}

@@ -25,7 +25,8 @@ const (
 	resumeNow   = "The next run resumes from the cursor. Set FinishWithin to resume automatically. To resume now:"
 )
 
-// completed diagnoses a tick that is completed according to the lock item or the history.
+// completed diagnoses a tick that is completed according to the lock item or the history. It returns nil for
+// any other tick, even if a later tick has completed.
 func completed(f *Facts) *finding {
 	if r, found := f.completion(); found {
 		text := fmt.Sprintf("%s was completed at %s, after running for %s.", f.name(), f.words.Time(r.At), totalWork(f, r))
@@ -56,14 +57,17 @@ func totalWork(f *Facts, last events.RunEnded) string {
 		}
 	}
 	if invocations == 1 {
-		return worked(last)
+		return workTime(last)
 	}
-	return worked(last) + ", summed over " + show.Invocations(invocations)
+	return workTime(last) + ", summed over " + show.Invocations(invocations)
 }
 
-func worked(r events.RunEnded) string { return show.Span(time.Duration(r.WorkedMS) * time.Millisecond) }
+func workTime(r events.RunEnded) string {
+	return show.Span(time.Duration(r.WorkedMS) * time.Millisecond)
+}
 
-// lastRun diagnoses the job's last run if that run was started without a tick.
+// lastRun diagnoses the job's last run if there is no tick to explain. It returns nil if there is a tick, or
+// no run.
 func lastRun(f *Facts) *finding {
 	if !f.Tick.IsZero() {
 		return nil
@@ -82,11 +86,12 @@ func ended(f *Facts) *finding {
 		if r.Outcome == string(singleton.Expired) {
 			because = fmt.Sprintf("it arrived %s late, and the job's MaxAge is %s", show.Between(f.Tick, r.At, 0), show.Span(f.Spec.MaxAge))
 		}
-		if because == "" { // only a run that never started has a reason
+		handlerStarted := because == "" // only a run that never started has a reason
+		if handlerStarted {
 			return interrupted(f, r, verb)
 		}
-		next := f.runTick().introduce(nextCovers(f))
-		if r.Outcome == string(singleton.Paused) && f.State.Rests {
+		next := f.runTick().introduce(catchUpAdvice(f))
+		if r.Outcome == string(singleton.Paused) && f.jobPaused() {
 			next = endOfPause(f)
 		}
 		return &finding{reason: reasonOf(f, r), text: fmt.Sprintf("%s %s because %s.", f.name(), verb, because), next: next}
@@ -108,21 +113,24 @@ func reasonOf(f *Facts, r events.RunEnded) Reason {
 	}
 }
 
-// interrupted diagnoses a run that ended before its work was done.
+// interrupted diagnoses a run that ended before its work was done. The verb describes its outcome, as in
+// "failed".
 func interrupted(f *Facts, r events.RunEnded, verb string) *finding {
 	found := &finding{reason: reasonOf(f, r), next: afterFailure(f, r)}
 	text := fmt.Sprintf("%s %s at %s", f.name(), verb, f.words.Time(r.At))
 	if singleton.Outcome(r.Outcome) != health.Released {
-		text += ", after running for " + worked(r)
+		text += ", after running for " + workTime(r)
 	}
 	if !r.RunsTick.IsZero() && r.RunsTick.Before(r.Tick) {
 		text += " to finish the earlier tick " + f.words.Tick(r.RunsTick)
 	}
 	if last := f.State.Prev; last != nil && last.RequestID == r.RequestID && f.hasWholeError() {
+		// This is the job's last run, so its whole error is known.
 		r.Error = f.errorOf(last)
 		found.says = wholeError
 	}
-	if r.Error != "" && r.StoppedBy == "" && r.StoppedFor.IsZero() { // the error would only repeat who stopped the run
+	notStopped := r.StoppedBy == "" && r.StoppedFor.IsZero()
+	if r.Error != "" && notStopped { // a stopped run's error would only repeat who stopped it
 		text += ": " + errtext.Plain(r.Error)
 	}
 	found.text = text + "."
@@ -144,7 +152,7 @@ func afterFailure(f *Facts, r events.RunEnded) Step {
 	reason := Reason(r.Outcome)
 	switch {
 	case reason == Stopped:
-		return f.runTick().introduce(nextCovers(f))
+		return f.runTick().introduce(catchUpAdvice(f))
 	case scheduled && retryDue && reason != Released:
 		return f.watch().introduce(fmt.Sprintf("Lambda will retry within minutes (%d of %d attempts so far). To watch:", attempts, f.Spec.Retries+1))
 	case yielded(f, r.Outcome):
@@ -208,7 +216,8 @@ func requestFailure(f *Facts, r *events.ControlChanged) string {
 	return fmt.Sprintf("%s failed when %s ran it manually at %s: %s.", name, r.By, f.words.Time(r.At), cmp.Or(errtext.Plain(r.Error), r.Outcome))
 }
 
-// logHint names a run's log stream, if known.
+// logHint returns a sentence that names a run's log stream, with a trailing space. It returns "" if the group
+// or the stream is unknown.
 func logHint(f *Facts, stream string) string {
 	if f.Logs == "" || stream == "" {
 		return ""
@@ -218,7 +227,7 @@ func logHint(f *Facts, stream string) string {
 
 // died diagnoses a run that recorded its start but never recorded a result.
 func died(f *Facts, r events.RunStarted) *finding {
-	next := nextCovers(f)
+	next := catchUpAdvice(f)
 	if log := logHint(f, r.LogStream); log != "" {
 		next = log + "To run it again:"
 	}
@@ -228,7 +237,8 @@ func died(f *Facts, r events.RunStarted) *finding {
 	}
 }
 
-// deadLetter diagnoses a tick whose event is in a dead-letter queue.
+// deadLetter diagnoses a tick whose event is in a dead-letter queue. It returns nil if there is no such event,
+// or if a pause made the event fail.
 func deadLetter(f *Facts) *finding {
 	letter := f.Letter
 	if letter == nil {

@@ -37,9 +37,11 @@ func beforeEpoch(f *Facts) *finding {
 	}
 }
 
-// notDue diagnoses a requested time at which the job is not scheduled to run.
+// notDue diagnoses a requested time at which the job is not scheduled to run, and points to the previous tick,
+// or else to the first. It returns nil if the time is a tick, or if the schedule is unknown.
 func notDue(f *Facts) *finding {
-	scheduleKnown := !f.Before.IsZero() || !f.Next.IsZero()
+	previousTick := f.Before
+	scheduleKnown := !previousTick.IsZero() || !f.Next.IsZero()
 	if f.Tick.IsZero() || f.Due || !scheduleKnown {
 		return nil
 	}
@@ -48,13 +50,14 @@ func notDue(f *Facts) *finding {
 		schedule += " in " + f.Spec.TimeZone
 	}
 	next := Step{Text: fmt.Sprintf("The first tick is at %s.", f.words.Tick(f.Next))}
-	if !f.Before.IsZero() {
-		next = f.command("why", "--at", exact(f.Before)).introduce(fmt.Sprintf("To diagnose the previous tick, %s:", f.words.Tick(f.Before)))
+	if !previousTick.IsZero() {
+		next = f.command("why", "--at", exactTime(previousTick)).introduce(fmt.Sprintf("To diagnose the previous tick, %s:", f.words.Tick(previousTick)))
 	}
 	return &finding{reason: NotDue, text: fmt.Sprintf("%s is not due at %s: its schedule is %s.", f.Spec.Name, f.words.Tick(f.Tick), schedule), next: next}
 }
 
-// disabled diagnoses a tick that did not run because the job's schedule is disabled.
+// disabled diagnoses a tick that did not run because the job's schedule is disabled. It returns nil if the
+// schedule is enabled, if a later tick has completed, or if the tick was due before the schedule's end date.
 func disabled(f *Facts) *finding {
 	if !f.Disabled || f.superseded() {
 		return nil
@@ -69,7 +72,7 @@ func disabled(f *Facts) *finding {
 	case f.Adopted():
 		text = noRecordedRun(f)
 		next = "Enable its trigger."
-	case f.Health.Off != "":
+	case f.Health.Off != "": // the schedule was turned off outside a deployment
 		text = f.name() + " has no recorded run, and the schedule " + show.Disabled(f.Health.Off) + "."
 		next = "Restore the schedule; a deployment without changes does not restore it."
 	}
@@ -100,7 +103,8 @@ func unpermitted(f *Facts) *finding {
 	}
 }
 
-// justDue diagnoses a tick that became due so recently that its run may not be recorded yet.
+// justDue diagnoses a tick that became due so recently that its run may not be recorded yet. It returns nil
+// after the delivery delay and the wait for the lock have passed, or if a later tick has completed.
 func justDue(f *Facts) *finding {
 	lockWait := f.Spec.Contend()
 	if f.State.Held() {
@@ -120,7 +124,8 @@ func justDue(f *Facts) *finding {
 	}
 }
 
-// unreadable diagnoses a tick whose records could not be read.
+// unreadable diagnoses a tick whose records could not be read. It returns nil if all reads succeeded, or if a
+// later tick has completed.
 func unreadable(f *Facts) *finding {
 	if len(f.ReadErrors) == 0 || f.superseded() {
 		return nil
@@ -141,6 +146,7 @@ func unreadable(f *Facts) *finding {
 // another schedule then, or none, so a run could do the same day's work twice. It applies only to a job that
 // had already run, and that does not catch up.
 func beforeSchedule(f *Facts) *finding {
+	// Both the deployment and the observer show that the current schedule began after the tick.
 	changedLater := f.Due && f.Tick.Before(f.AdoptedBy) && f.Tick.Before(f.Health.Since)
 	latestIsSuperseded := f.Latest && f.superseded() // the completed tick is not on the current schedule
 	hadRun := f.wasJobAtTick() || latestIsSuperseded
@@ -156,7 +162,7 @@ func beforeSchedule(f *Facts) *finding {
 	}
 	if f.Latest {
 		found.next = Step{Text: "Wait for its next tick."}
-		found.also = []Step{f.command("why", "--at", exact(f.Tick)).introduce("If the job needs that tick, for example because its trigger was off, see:")}
+		found.also = []Step{f.command("why", "--at", exactTime(f.Tick)).introduce("If the job needs that tick, for example because its trigger was off, see:")}
 	}
 	return found
 }
@@ -172,12 +178,14 @@ func noTrace(f *Facts) *finding {
 		return found
 	}
 	found.text = f.name() + " has no recorded run: the tick was not delivered, the function did not start or could not reach the lock table, or the run's events were lost."
-	if f.Logs != "" && !f.Adopted() { // for an adopted function, [cautiously] adds this advice
+	if f.Logs != "" && !f.Adopted() { // for an adopted function, [withLogCheck] adds this advice
 		found.next.Text = fmt.Sprintf("Check the log group %s, then run the tick:", f.Logs)
 	}
 	return found
 }
 
+// noRecordedRun says that the tick has no recorded run. It adds that the tick may have run before the
+// adoption, unless an outage explains the missing run.
 func noRecordedRun(f *Facts) string {
 	if f.predatesAdoption() && !droppedByOutage(f) {
 		return f.name() + " has no recorded run, but it may have run before the function became a job."

@@ -12,7 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// allSteps returns the advice, followed by every other step. No command appears twice.
+// allSteps returns the advice, which must not be empty, followed by every other step. Of the steps with the
+// same command, only the first stays. Steps without a command all stay.
 func allSteps(f *Facts, s story, advice []Step) []Step {
 	work := slices.Concat(advice, otherRemedies(f, s, advice))
 	if resume := resumeRerun(f); resume.exists() && f.Lost == "" {
@@ -41,7 +42,7 @@ func withPrerequisites(f *Facts, steps []Step) []Step {
 		return steps
 	}
 	var prerequisites []Step
-	if f.State.Rests {
+	if f.jobPaused() {
 		end := endOfPause(f)
 		prerequisites = append(prerequisites, end.Command.introduce("No run starts while the job is paused. "+end.Text))
 	}
@@ -65,7 +66,7 @@ func freeLock(f *Facts) []Step {
 		return nil
 	case f.holderDied():
 		release := awaitTakeover(f)
-		return []Step{release.Command.introduce("The run that holds the lock " + hasDied(f) + ". " + release.Text)}
+		return []Step{release.Command.introduce("The run that holds the lock " + deathPhrase(f) + ". " + release.Text)}
 	case policy == job.Wait, policy == job.Queue:
 		return nil
 	}
@@ -76,8 +77,8 @@ func freeLock(f *Facts) []Step {
 }
 
 // recoverFleet offers `run --due`, which recovers every job, if the advice runs a tick that an outage of the
-// lock table has or may have dropped. That command ignores a tick that is completed by then, so it cannot
-// repeat the advised run.
+// lock table has or may have dropped. Otherwise it returns nil. That command ignores a tick that is completed
+// by then, so it cannot repeat the advised run.
 func recoverFleet(f *Facts, s story, advice Step) []Step {
 	if !f.neverLocked() || advice.Command.effect != runs || f.superseded() {
 		return nil
@@ -99,12 +100,12 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 
 // triggerSteps explains where to look for a missing tick, and how to accept a trigger that is off.
 func triggerSteps(f *Facts, s story) (steps []Step) {
-	missing := s.lead.reason == NoTrace && closure(f) == nil
+	missing := s.lead.reason == NoTrace && tickClosure(f) == nil
 	suspectsSchedule := missing || f.Health.Off != ""
 	if f.ScheduleCommand != "" && suspectsSchedule {
 		steps = append(steps, Command{line: f.ScheduleCommand}.introduce("Check that the schedule is enabled:"))
 	}
-	if missing && f.Found != nil {
+	if missing && f.discovered() {
 		steps = append(steps, f.command("check").introduce("A function without the solotick policy or layer cannot record its runs. Check the function:"))
 	}
 	if f.Health.Level() == health.Disabled {
@@ -113,7 +114,8 @@ func triggerSteps(f *Facts, s story) (steps []Step) {
 	return steps
 }
 
-// purgeQueues explains how to clear the alarms of dead-letter queues.
+// purgeQueues returns one step for each dead-letter queue with messages, which purges the queue to clear its
+// alarm. The text says whether the queue's ticks may still need work.
 func purgeQueues(f *Facts) (steps []Step) {
 	for _, q := range f.Queues {
 		count := strconv.Itoa(q.Ticks)
@@ -142,6 +144,7 @@ func hasUnfinishedTick(f *Facts, q Queue) bool {
 		overlaps := !e.First.After(q.Newest) && !e.Last.Before(q.Oldest)
 		return overlaps || e.Includes(q.Oldest) || e.Includes(q.Newest)
 	}
+	// MissedPending means that more ticks are about to count as missed.
 	return f.Health.MissedPending || slices.ContainsFunc(f.all.Passed().All(), inQueue)
 }
 
@@ -157,7 +160,8 @@ func recoveredFrom(f *Facts, q Queue) bool {
 	return reached && !skipped
 }
 
-// readLog returns the command that shows the log of the run that the diagnosis is about.
+// readLog returns the command that shows the log of the run that the diagnosis is about. It returns nil if
+// that run's log stream or start time is unknown, or if there is no LogCommand.
 func readLog(f *Facts, s story) []Step {
 	stream, began := runLog(f, s.lead.reason)
 	if f.LogCommand == nil || stream == "" || began.IsZero() {
@@ -166,11 +170,12 @@ func readLog(f *Facts, s story) []Step {
 	return []Step{Command{line: f.LogCommand(stream, began)}.introduce("To read the run's log:")}
 }
 
-// runLog returns the log stream and start time of the job's last run, if that run failed and the question is
-// about the job's current state or a tick in progress. Otherwise it uses the tick's own run.
+// runLog returns the log stream and start time of the last run of the job or its worst partition, if that run
+// failed and the question is about the job's current state or a tick in progress. Otherwise it uses the tick's
+// own run, and returns zero values if there is none.
 func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 	lock := health.Worst(f.State, f.Now).State
-	tickInProgress := f.State.Chain != nil && f.Tick.After(f.State.Tick)
+	tickInProgress := f.State.Chain != nil && f.afterCompletedTick()
 	current := f.Latest || tickInProgress
 	failedLater := !lock.Held() && lastFailure(f, reason) != ""
 	failed := health.Failed(lock, f.Now) || f.holderDied() || failedLater

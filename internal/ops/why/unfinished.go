@@ -10,9 +10,10 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// unfinishedWork returns the job's list, and the part of it that the operator asked about. A question about
-// the job's current state includes earlier ticks, because an alert may be about one of them. Without Health,
-// the list comes from the lock item and the tick's history alone.
+// unfinishedWork returns all of the job's unfinished work, and the part of it to show. For a question about
+// the job's current state, that part is everything, because an alert may be about an earlier tick. Otherwise
+// it is the entries that include the requested time. Without Health, the list comes from the lock item and the
+// tick's history alone, and omits the job's current problem.
 func unfinishedWork(f *Facts) (all, shown health.List) {
 	if !f.hasHealth() {
 		all = lockReport(f).WithRuns(f.History).Unfinished().Passed()
@@ -23,9 +24,13 @@ func unfinishedWork(f *Facts) (all, shown health.List) {
 		return all, all
 	}
 	shown = all.Of(f.Tick)
-	betweenTicks := !f.Due && !f.Before.IsZero()
-	if betweenTicks { // an entry for a range also includes the times between its ticks
-		shown.Entries = slices.DeleteFunc(shown.Entries, func(e health.Entry) bool { return !e.Last.Equal(f.Tick) })
+	hasPreviousTick := !f.Before.IsZero()
+	betweenTicks := !f.Due && hasPreviousTick
+	if betweenTicks {
+		// No work was due at this time, so drop the entries whose range only spans it. An entry that ends
+		// exactly at this time stays, because it can belong to a manual tick.
+		onlySpansTime := func(e health.Entry) bool { return !e.Last.Equal(f.Tick) }
+		shown.Entries = slices.DeleteFunc(shown.Entries, onlySpansTime)
 	}
 	return all, shown
 }
@@ -38,8 +43,9 @@ func lockReport(f *Facts) health.Report {
 	return health.Assess(f.Job, f.State, history.Watched{}, time.Time{}, f.Now)
 }
 
-// leftWork diagnoses a tick that completed as a gap, because its handler did not call its loop. A
-// closure does not change what happened to the tick.
+// leftWork diagnoses a tick that completed as a gap, because its handler did not call its loop. It returns nil
+// for any other tick. It reads only the lock item, because a closure does not change what happened to the
+// tick.
 func leftWork(f *Facts) *finding {
 	for _, e := range lockReport(f).Unfinished().All() {
 		if e.Kind == health.KindWorkLeft && e.Includes(f.Tick) {
@@ -49,8 +55,9 @@ func leftWork(f *Facts) *finding {
 	return nil
 }
 
-// hasRemedy reports whether the diagnosis prints an entry's command. The rules explain the job's
-// current problem in more detail than its entry does, and a lost job cannot be run.
+// hasRemedy reports whether an entry has a command that the diagnosis should print. It is false for the job's
+// current problem (KindUnfinished), which the rules explain in more detail, and for a lost job, which cannot
+// be run.
 func hasRemedy(f *Facts, e health.Entry) bool {
 	return e.Kind != health.KindUnfinished && f.Lost == "" && len(e.Steps(f.Spec.Name)) > 0
 }
@@ -79,7 +86,8 @@ func remedySteps(f *Facts, s story, e health.Entry) []Step {
 	return steps
 }
 
-// rerunsOnly reports whether an entry's remedy is the rerun of exactly one tick, which is the given tick.
+// rerunsOnly reports whether an entry includes the tick, and its remedy reruns only that tick. The remedy's
+// time may differ from the tick by less than a minute.
 func rerunsOnly(e health.Entry, tick time.Time) bool {
 	single := e.Remedy.Action == health.ForceTick || e.Remedy.Action == health.RetrySkipped
 	return single && e.Includes(tick) && e.Remedy.Last.Sub(tick).Abs() < time.Minute
@@ -101,7 +109,7 @@ func entrySteps(f *Facts, e health.Entry) (steps []Step) {
 	return steps
 }
 
-// closingSteps returns the alternative to an entry's run.
+// closingSteps returns the steps that close an entry without running the job, if it has any.
 func closingSteps(f *Facts, e health.Entry) []Step {
 	return slices.DeleteFunc(entrySteps(f, e), func(s Step) bool { return s.Command.effect == runs })
 }
@@ -119,7 +127,7 @@ func otherRemedies(f *Facts, s story, advice []Step) (steps []Step) {
 // getsOwnStep reports whether an entry's remedy follows the advice. A job that may have been renamed gets
 // none, because a run would repeat earlier work.
 func getsOwnStep(f *Facts, advice Command, e health.Entry) bool {
-	return hasRemedy(f, e) && !dealsWith(f, advice, e) && f.Replaced == nil
+	return hasRemedy(f, e) && !dealsWith(f, advice, e) && !f.mayBeRenamed()
 }
 
 // dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it. It is
@@ -134,10 +142,11 @@ func dealsWith(f *Facts, c Command, e health.Entry) bool {
 	return c.effect == runs && e.Includes(c.tick)
 }
 
-// otherTicks points to the rest of the list, if the operator asked about one tick.
+// otherTicks returns a step that lists all unfinished work, if the operator asked about one tick and other
+// ticks have such work. Otherwise it returns nil.
 func otherTicks(f *Facts) []Step {
-	other := func(e health.Entry) bool { return e.Count > 1 || !e.Includes(f.Tick) }
-	if f.Latest || !f.hasHealth() || !slices.ContainsFunc(f.all.Entries, other) {
+	hasOtherTick := func(e health.Entry) bool { return e.Count > 1 || !e.Includes(f.Tick) }
+	if f.Latest || !f.hasHealth() || !slices.ContainsFunc(f.all.Entries, hasOtherTick) {
 		return nil
 	}
 	return []Step{f.command("why").introduce("Other ticks have unfinished work. To list it:")}
@@ -179,7 +188,7 @@ func described(f *Facts, s story, advice Command, e health.Entry) bool {
 	switch {
 	case e.Kind == health.KindUnfinished: // see healthNotes and runNotes
 		return true
-	case includesTick && oneOpenTick:
+	case includesTick && oneOpenTick: // the tick's finding explains why it is missed
 		return true
 	case includesTick && e.Kind == health.KindWorkLeft && s.says(workLeft):
 		return true
@@ -187,7 +196,7 @@ func described(f *Facts, s story, advice Command, e health.Entry) bool {
 	return getsOwnStep(f, advice, e)
 }
 
-// skippedItems returns [Diagnosis.Skipped].
+// skippedItems returns the skipped items of the shown entries, oldest tick first.
 func skippedItems(f *Facts) (items []events.SkippedItem) {
 	for _, e := range f.shown.All() {
 		items = append(items, e.Items...)
@@ -196,7 +205,7 @@ func skippedItems(f *Facts) (items []events.SkippedItem) {
 	return items
 }
 
-// notices returns [Diagnosis.Notices].
+// notices returns the shown entries about ignored errors, followed by those about work left.
 func notices(f *Facts) (all []health.Notice) {
 	for _, kind := range []health.Kind{health.KindIgnoredError, health.KindWorkLeft} {
 		for _, e := range f.shown.All() {

@@ -16,8 +16,9 @@ func disabledFollower(f *Facts) *finding {
 	}
 }
 
-// completedOverGap diagnoses a tick of a job with After whose handler ran although its interval has a
-// gap, such as a skipped upstream tick. A rerun that covers the gap ends this diagnosis.
+// completedOverGap diagnoses a tick of a job with After whose handler ran although its interval has a gap,
+// such as a skipped upstream tick. It returns nil after a forced rerun of the tick, and if the gap is no
+// longer unfinished work.
 func completedOverGap(f *Facts) *finding {
 	run, found := f.completion()
 	gap := f.State.Gap
@@ -49,24 +50,25 @@ func completedOverGap(f *Facts) *finding {
 }
 
 // waiting diagnoses a tick that a job with After has not started. The cause is an invalid setting, an upstream
-// job that has not completed the tick, or an observer that has not started it.
+// job that has not completed the tick, or an observer that has not started it. It returns nil for other jobs,
+// for a superseded tick, and if the job has run but no tick is known.
 func waiting(f *Facts) *finding {
 	ranWithoutTick := f.Tick.IsZero() && f.State.Prev != nil
 	if f.Spec.After == "" || f.superseded() || ranWithoutTick {
 		return nil
 	}
-	w := f.Health.Waiting
+	upstream := f.Health.Waiting
 	switch {
 	case f.Problem != "":
 		next := f.command("status").introduce("After you correct the setting, check the job:")
-		if f.Found != nil {
+		if f.discovered() {
 			next = f.inspect().introduce("After you correct the setting, check the function:")
 		}
 		return &finding{reason: Blocked, text: fmt.Sprintf("%s does not start: %s.", f.name(), f.Problem), next: next}
-	case w != nil:
+	case upstream != nil:
 		return &finding{
-			reason: Waiting, text: fmt.Sprintf("%s %s.", f.name(), w.Text),
-			next: Command{line: f.FormatCommand("why", w.For[0])}.introduce("The job starts by itself afterward. To diagnose the upstream job:"),
+			reason: Waiting, text: fmt.Sprintf("%s %s.", f.name(), upstream.Text),
+			next: Command{line: f.FormatCommand("why", upstream.For[0])}.introduce("The job starts by itself afterward. To diagnose the upstream job:"),
 		}
 	case f.Health.Cause != "":
 		return &finding{
