@@ -33,13 +33,15 @@ func (f *Function) upstream() []string {
 
 func (f *Function) hasAfter() bool { return f.upstream() != nil }
 
-// Related returns jobs that include everything upstream of j, even if the query did not select them.
+// Related returns all jobs that the search read to resolve j's After setting. They include everything
+// upstream of j, even if the query did not select it. The result is empty for a job without After.
 func (j Job) Related() []Job { return Jobs(j.Function.after.related) }
 
 var isFunctionName = regexp.MustCompile(`^[\w-]{1,64}$`).MatchString
 
 // withUpstream returns the found functions, and the direct and indirect upstream functions that a query
-// with Names has omitted. It searches once for each level of dependencies.
+// with Names has omitted. It searches once for each level of dependencies. A query without Names has
+// omitted none, so it needs no search.
 func withUpstream(ctx context.Context, cfg aws.Config, q Query, found []*Function) ([]*Function, error) {
 	all := slices.Clone(found)
 	if len(q.Names) == 0 {
@@ -75,9 +77,9 @@ func unaskedUpstream(functions []*Function, asked []string) (names []string) {
 	return names
 }
 
-// resolveAfter resolves and validates the After setting of each function. If it is valid, the function
-// gets the result of [schedule.Graph.SharedCron]. An invalid setting becomes a problem of the function,
-// unless an unread schedule may be the cause.
+// resolveAfter resolves and validates the After setting of each function, and stores the result in its
+// after field. A function without a schedule inherits one if several upstream jobs share it. An invalid
+// setting becomes a problem of the function, unless an unread schedule may be the cause.
 func resolveAfter(functions []*Function) {
 	jobs := Jobs(functions)
 	index := indexJobs(jobs)
@@ -85,7 +87,7 @@ func resolveAfter(functions []*Function) {
 	// The graph identifies each job by its Name instead of its lock, so that its errors name jobs.
 	specs := make([]job.Spec, len(jobs))
 	problems := make([]string, len(jobs))
-	var adopted []string
+	var adopted []string // the jobs that do not call solotick.Start
 	for i, j := range jobs {
 		if !j.Function.Config.Native() {
 			adopted = append(adopted, j.Name)
@@ -144,7 +146,8 @@ func inheritPartial(functions []*Function, jobs jobIndex) {
 	}
 }
 
-// jobIndex holds each job under the [FunctionName] of every name that it matches.
+// jobIndex holds each job under its function's name, and under the [FunctionName] of its lock if that
+// differs. [jobIndex.matching] thus needs to test only a few jobs.
 type jobIndex map[string][]Job
 
 func indexJobs(jobs []Job) jobIndex {
@@ -162,14 +165,16 @@ func (index jobIndex) matching(name string) []Job {
 	return slices.DeleteFunc(slices.Clone(index[FunctionName(name)]), func(j Job) bool { return !j.Matches(name) })
 }
 
-// rejectTriggers rejects After if any alias or version of the function has an enabled trigger.
+// rejectTriggers records a problem if the function has After, and it or any of its aliases and versions
+// has an enabled trigger.
 func (f *Function) rejectTriggers(functions []*Function) {
 	if !f.hasAfter() {
 		return
 	}
-	for _, version := range functions {
-		t, enabled := version.firstEnabled()
-		if enabled && version.ARN == f.ARN {
+	for _, other := range functions {
+		t, enabled := other.firstEnabled()
+		sameFunction := other.ARN == f.ARN // the ARN has no qualifier
+		if enabled && sameFunction {
 			f.rejectAfter("a function with After must have no scheduled trigger, because the observer starts it: remove " + t.Name())
 		}
 	}

@@ -28,7 +28,9 @@ func (f *Function) checkSettings(variables map[string]string, load func(func(str
 	partitioned := variables[trigger.PartitionedVariable] == "true"
 	specOnly := map[string]string{describe.Spec: specText, trigger.PartitionedVariable: strconv.FormatBool(partitioned)}
 	config, specErr := load(func(name string) string { return specOnly[name] })
-	if settings := config.Settings; specErr == nil && settings.After != "" && settings.Schedule != "" { // only the observer reads this schedule
+	// Validate the schedule of a job with After here, because only the observer reads it and load does not.
+	settings := config.Settings
+	if specErr == nil && settings.After != "" && settings.Schedule != "" {
 		if _, err := schedule.Parse(settings.Schedule, settings.TimeZone); err != nil {
 			specErr = fmt.Errorf("invalid %s %q: %w", describe.Spec, specText, err)
 			errs = append(errs, specErr)
@@ -37,7 +39,7 @@ func (f *Function) checkSettings(variables map[string]string, load func(func(str
 	if specErr != nil {
 		f.badSpec = strings.ReplaceAll(specErr.Error(), "\n", "; ")
 	}
-	if len(specText) > maxQuotedSpec {
+	if len(specText) > maxQuotedSpec { // shorten the quoted settings in the error's text
 		f.badSpec = strings.Replace(f.badSpec, strconv.Quote(specText), fmt.Sprintf("%.*q...", maxQuotedSpec, specText), 1)
 	}
 	for _, err := range errs {
@@ -60,8 +62,9 @@ func blamedVariable(err error, variables map[string]string) string {
 	return "an environment variable"
 }
 
-// lock is like [Function.Lock], but also reports whether [trigger.NameVariable] gives a valid name.
-// If it does not, no run can start, and the job is monitored under its default name.
+// lock returns the name of a trigger's lock, and whether the name in [trigger.NameVariable] is valid or
+// unset. With an invalid name no run can start, and lock returns the default name, under which the job
+// is still monitored.
 func (f *Function) lock(triggerName string) (_ string, valid bool) {
 	config := f.Config
 	lock := config.LockName(f.ARN+":"+f.Qualifier, triggerName)
@@ -92,14 +95,18 @@ func (f *Function) settings() (job.Spec, error) {
 	return spec, nil
 }
 
-// Problem says why the job cannot run, or returns "". Each part is also among the function's
-// [Function.Problems]. Unlike them, it quotes no variable except SOLOTICK_SPEC, so it is safe for
-// alerts and logs.
+// Problem says why the job cannot run, or returns "". It joins these parts with semicolons: an invalid
+// SOLOTICK_SPEC, other invalid variables, a short timeout, a problem of After, the layer or the runtime,
+// runs that bypass the lock meanwhile, and a rejected input.
+//
+// [Function.Problems] reports the same causes. Problem quotes no variable except SOLOTICK_SPEC, so it is
+// safe for alerts and logs.
 func (j Job) Problem() string {
 	f := j.Function
-	if j.Spec.After == "" && len(f.Triggers) == 0 {
-		// A template can give the layer to functions that never get a tick. Invalid settings may
-		// hide After.
+	nothingStartsIt := j.Spec.After == "" && len(f.Triggers) == 0
+	if nothingStartsIt {
+		// A template can give the layer to functions that never get a tick, so ignore their problems.
+		// Report only an invalid SOLOTICK_SPEC, because it may contain an After that could not be parsed.
 		return f.badSpec
 	}
 	parts := []string{f.badSpec}
@@ -122,17 +129,18 @@ func (j Job) Problem() string {
 		}
 	}
 	if len(invalidVariables) > 0 || f.badSpec != "" {
-		parts = append(parts, j.stillRunning())
+		parts = append(parts, j.unlockedRunsWarning())
 	}
 	parts = append(parts, j.triggerProblem())
 	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
 }
 
-// stillRunning describes the scheduled events that reach the handler although the settings are
-// invalid, or returns "".
-func (j Job) stillRunning() string {
+// unlockedRunsWarning says which scheduled events run the handler without the lock while the settings
+// are invalid, or returns "". There are two cases: a job without a trigger whose function has an enabled
+// trigger that takes no lock, and a constant input while [trigger.InputsVariable] is not a JSON array.
+func (j Job) unlockedRunsWarning() string {
 	f := j.Function
-	if f.Config.Native() {
+	if f.Config.Native() { // solotick.Start never runs the handler without the lock
 		return ""
 	}
 	for _, t := range f.Triggers {
@@ -149,11 +157,12 @@ func (j Job) stillRunning() string {
 }
 
 // triggerProblem says why the function rejects the job's events, or returns "". A long job rejects an
-// input without a tick, and solotick.Start rejects an input that takes no lock.
+// input without a tick, and solotick.Start rejects an input that takes no lock. Disabled triggers do
+// not count.
 func (j Job) triggerProblem() string {
 	f := j.Function
 	if j.Tickless() && !j.Trigger.Disabled && f.badSpec == "" {
-		text, _ := f.continuationProblem(j.Trigger)
+		text, _ := f.continuationProblem(j.Trigger) // "" unless the job is long
 		return text
 	}
 	neverLocks := j.Trigger.ARN == "" && j.Spec.After == ""

@@ -59,9 +59,10 @@ type Query struct {
 	Canary string
 }
 
-// reads reports whether the search reads the function or rule with this name. A query with Names reads
-// any name. Another query reads only the names of its canary, or of no canary if Canary is empty.
-func (q Query) reads(name string) bool {
+// passesCanaryFilter reports whether the search may read the function or rule with this name. With
+// Names, every name passes. Otherwise the name must belong to the query's canary, or to no canary if
+// Canary is empty.
+func (q Query) passesCanaryFilter(name string) bool {
 	return len(q.Names) > 0 || installation.CanaryOf(name) == q.Canary
 }
 
@@ -128,7 +129,7 @@ func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	if err != nil {
 		return nil, err
 	}
-	resolveAfter(all)
+	resolveAfter(all) // updates the found functions in place
 	return found, nil
 }
 
@@ -174,7 +175,8 @@ func (f *finder) search(parent context.Context) ([]*Function, error) {
 	return found, nil
 }
 
-// selects reports whether the search reads the triggers of a function, alias or version.
+// selects reports whether the search reads the triggers of a function, alias or version. It does if the
+// function is adopted or has the layer without the wrapper, or if the query asks for candidates.
 func (f *finder) selects(fn *Function) bool { return fn.Adopted || fn.Incomplete || f.Candidates }
 
 // inResult reports whether the search returns a function. It returns each adopted function, and each
@@ -208,7 +210,7 @@ func (f *finder) listFunctions(ctx context.Context) error {
 			return f.listingError(ctx, listFunctions, err)
 		}
 		for _, c := range page.Functions {
-			if f.reads(aws.ToString(c.FunctionName)) {
+			if f.passesCanaryFilter(aws.ToString(c.FunctionName)) {
 				function := newFunction(c)
 				f.functions[function.ARN] = function
 			}

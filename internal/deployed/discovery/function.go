@@ -90,8 +90,8 @@ func (f *Function) Verified() bool {
 	return f.Adopted && !slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code != "vpc" })
 }
 
-// Retries returns how often Lambda retries a failed tick. It needs the optional permission
-// lambda:GetFunctionEventInvokeConfig, so [Find] does not call it.
+// Retries returns how often Lambda retries a failed tick, which is twice by default. It needs the
+// optional permission lambda:GetFunctionEventInvokeConfig, so [Find] does not call it.
 func (f *Function) Retries(ctx context.Context, cfg aws.Config) (int, error) {
 	out, err := f.invokeConfig(ctx, cfg)
 	switch {
@@ -131,7 +131,7 @@ func (f *Function) invokeConfig(ctx context.Context, cfg aws.Config) (*lambda.Ge
 
 // SuggestInputs returns a value for [trigger.InputsVariable] that brings more of the function's
 // triggers under a lock, or "". The problems explain a value that had to be shortened or does not
-// fit Lambda's limit.
+// fit Lambda's limit. A managed function and a long job get no suggestion.
 func (f *Function) SuggestInputs() (string, []Problem) {
 	if f.Managed || f.Config.Settings.FinishWithin > 0 {
 		return "", nil
@@ -153,7 +153,8 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 	return value, nil
 }
 
-// splitARN separates a function ARN from its qualifier. It returns "" for other ARNs.
+// splitARN separates a function ARN from its qualifier, which is "" for $LATEST. Both results are ""
+// if the ARN is not a function's.
 func splitARN(arn string) (function, qualifier string) {
 	parts := strings.Split(arn, ":") // arn:partition:lambda:region:account:function:name[:qualifier]
 	if len(parts) < 7 || parts[2] != "lambda" || parts[5] != "function" {
@@ -183,7 +184,8 @@ func newFunction(c types.FunctionConfiguration) *Function {
 	return f
 }
 
-// readEnvironment reads the function's settings, and decides whether and how it is adopted.
+// readEnvironment sets Layer, reads the function's settings, and decides whether and how it is adopted.
+// If the variables cannot be decrypted, a function with the layer counts as adopted, with a warning.
 func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []types.Layer) {
 	for _, l := range layers {
 		if strings.Contains(aws.ToString(l.Arn), ":layer:"+installation.Name+":") {
@@ -232,7 +234,8 @@ func (f *Function) readSettings(variables map[string]string) {
 func (f *Function) classify(script, table string) {
 	wrapped := script == describe.WrapperPath
 	hasLayer := f.Layer != ""
-	// A function locks on its own if it names another table, or any table without wrapper and layer.
+	// A function locks without the installation if it names another table, or if it names any table but
+	// has neither the wrapper nor the layer.
 	lacksWrapperAndLayer := !wrapped && !hasLayer
 	locksOnItsOwn := table != "" && (!isShared(table) || lacksWrapperAndLayer)
 	f.Managed = f.Config.Named() || locksOnItsOwn
@@ -240,11 +243,12 @@ func (f *Function) classify(script, table string) {
 	f.Incomplete = hasLayer && !wrapped && !f.Managed
 }
 
-// checkWrapper rejects another wrapper script, and a layer whose wrapper is not started.
+// checkWrapper records at most one problem: the function starts another wrapper script, or it has the
+// layer but does not start the layer's wrapper.
 func (f *Function) checkWrapper(script string) {
 	wrapped := script == describe.WrapperPath
 	switch {
-	case script == webAdapter: // Check rejects it, so do not advise moving it
+	case script == webAdapter: // readSettings has rejected it, so do not advise moving it
 	case f.Incomplete && script != "":
 		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", describe.WrapperVariable, script, describe.WrapperPath))
 	case script != "" && !wrapped:
@@ -254,8 +258,8 @@ func (f *Function) checkWrapper(script string) {
 	}
 }
 
-// checkLayers rejects a function without the solotick layer, if it starts the wrapper or has no room
-// for the layer. A container image cannot have layers.
+// checkLayers records a problem if the function lacks the solotick layer, and either starts the wrapper
+// or has no room for the layer. It skips a container image, which has no runtime and no layers.
 func (f *Function) checkLayers(script string, layers int) {
 	if f.Layer != "" || f.Runtime == "" {
 		return
@@ -286,9 +290,10 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 	}
 	if p := c.CapacityProviderConfig; p != nil {
 		instances := cmp.Or(p.LambdaManagedInstancesCapacityProviderConfig, &types.LambdaManagedInstancesCapacityProviderConfig{})
-		if aws.ToInt32(instances.PerExecutionEnvironmentMaxConcurrency) != 1 && !f.Go { // the default is higher
+		concurrentEvents := aws.ToInt32(instances.PerExecutionEnvironmentMaxConcurrency) != 1 // the default is higher
+		if concurrentEvents && !f.Go {
 			f.reject("runtime", "on Lambda Managed Instances, the wrapper cannot start with concurrent events: set PerExecutionEnvironmentMaxConcurrency to 1")
-		} else { // not Verified, because Lambda runs $LATEST.PUBLISHED
+		} else { // Lambda runs $LATEST.PUBLISHED, which the search has not read
 			f.warn("runtime", "on Lambda Managed Instances, the published version runs: make sure that it has the same settings")
 		}
 	}
@@ -298,7 +303,7 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 }
 
 // checkRuntime sets MayIgnoreWrapper and records one problem, unless the runtime is known to start
-// the wrapper.
+// the wrapper. The problem is a doubt that ends when a run acquires the lock.
 func (f *Function) checkRuntime() {
 	if startsWrapper(f.Runtime) {
 		return
@@ -327,7 +332,9 @@ func (f *Function) checkRuntime() {
 // solotick.Wrap or solotick.Start with the installation. The layer proves nothing, because a template
 // can give it to all functions.
 func usesLibrary(getenv func(string) string) bool {
-	if config, _ := trigger.LoadGo(getenv); config.Native() {
+	config, _ := trigger.LoadGo(getenv) // readSettings reports invalid settings
+	if config.Native() {
+		// A project stack's job also has a name, so a name and a table are not enough.
 		return trigger.MarksGo(getenv)
 	}
 	hasSpecAndSharedTable := getenv(describe.Spec) != "" && isShared(getenv(trigger.TableVariable))
@@ -345,7 +352,8 @@ func mayBeGo(runtime string) bool {
 	return runtime == "" || runtime == "go1.x" || strings.HasPrefix(runtime, "provided")
 }
 
-// startsWrapper reports whether a runtime is known to support wrapper scripts.
+// startsWrapper reports whether a runtime is known to support wrapper scripts. The part of its name
+// before the version must be a known language, and a few old versions are excluded.
 func startsWrapper(runtime string) bool {
 	unsupported := []string{"nodejs4.3", "nodejs6.10", "nodejs8.10", "python2.7", "python3.6", "python3.7", "java8", "ruby2.5"}
 	languages := []string{"nodejs", "python", "java", "dotnet", "ruby"}

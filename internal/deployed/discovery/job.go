@@ -86,14 +86,15 @@ func (s *jobSet) add(j Job) {
 		s.jobs[i] = j
 	}
 	triggerName := j.Function.jobName(j.Trigger)
-	if j.Trigger.ARN != "" && !slices.Contains(s.locks[triggerName], lock) {
+	hasTrigger := j.Trigger.ARN != ""
+	if hasTrigger && !slices.Contains(s.locks[triggerName], lock) {
 		s.locks[triggerName] = append(s.locks[triggerName], lock)
 		s.jobs[i].byTrigger = append(s.jobs[i].byTrigger, triggerName)
 	}
 }
 
-// replaces reports whether j represents a shared lock instead of an earlier job. It does if the earlier
-// trigger is disabled, or if only j has ticks and its trigger is enabled; see [Job.Trigger].
+// replaces reports whether j should take the place of an earlier job with the same lock. It should if it
+// has a trigger and the earlier trigger is disabled, or if only j has ticks and its trigger is enabled.
 func (j Job) replaces(earlier Job) bool {
 	followsDisabled := earlier.Trigger.Disabled && j.Trigger.ARN != ""
 	addsTicks := earlier.Tickless() && !j.Tickless() && !j.Trigger.Disabled
@@ -106,8 +107,8 @@ func (j Job) replaces(earlier Job) bool {
 func (s *jobSet) shortenNames() {
 	for i := range s.jobs {
 		j := &s.jobs[i]
-		// A name that several locks share must not select any of them, because it can also be
-		// the full name of one.
+		// Drop the name of a trigger that takes several locks. That name can also be the full name of
+		// one of the jobs, and must then select only that job.
 		j.byTrigger = slices.DeleteFunc(j.byTrigger, func(name string) bool { return len(s.locks[name]) > 1 })
 		triggerName := j.Function.jobName(j.Trigger)
 		hasInputHash := strings.Contains(j.Name, "input/")
@@ -121,7 +122,8 @@ func (s *jobSet) shortenNames() {
 }
 
 // newJob returns the job for a trigger's event, with its full name. A job without After gets the
-// trigger's schedule, or no schedule if that is invalid.
+// trigger's schedule, or no schedule if that is invalid. A job with After keeps the schedule in its
+// settings, unless it has inherited one from several upstream jobs; see [resolveAfter].
 func newJob(f *Function, t Trigger, event trigger.Event) Job {
 	lock, valid := f.lock(event.Trigger)
 	spec, _ := f.settings() // Job.Problem reports the error
@@ -131,8 +133,8 @@ func newJob(f *Function, t Trigger, event trigger.Event) Job {
 	if spec.FinishWithin > 0 {
 		spec.Retries = 0 // FinishWithin covers Lambda's retries
 	}
-	if spec.After != "" { // its schedule is a setting
-		spec.After = cmp.Or(f.after.locks, spec.After)
+	if spec.After != "" {
+		spec.After = cmp.Or(f.after.locks, spec.After) // the locks are known only after [resolveAfter]
 		if f.after.cron != "" {
 			spec.Schedule = f.after.cron
 			spec.TimeZone = f.after.zone
@@ -160,7 +162,8 @@ func (j Job) fullName() string {
 	return j.Function.Name + cmp.Or(j.Function.suffix(j.Spec.Name), "#tick")
 }
 
-// suffix returns the part of a lock's name that identifies the alias and the trigger.
+// suffix returns the part of a lock's name that identifies the alias and the trigger, such as
+// "#alias/live#rule/nightly". It is "" if the lock's name has neither.
 func (f *Function) suffix(lock string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(lock, f.Config.Name), f.ARN)
 }
@@ -181,24 +184,27 @@ func (j Job) Matches(name string) bool {
 // run's record in the job's lock proves that the wrapper starts. A fencing token does not, because
 // a pause also sets one.
 func (j Job) Unverified(lock control.State) string {
-	if lock.Run != nil || lock.Prev != nil || !j.Function.MayIgnoreWrapper {
+	hasRun := lock.Run != nil || lock.Prev != nil
+	if hasRun || !j.Function.MayIgnoreWrapper {
 		return ""
 	}
 	return fmt.Sprintf("the protection of %s is unverified: no run has acquired the lock yet, so the function may ignore the lock and pauses; see `%s`", j.Name, j.Function.Command("scan", j.Function.Name))
 }
 
 // Bypassing explains a job that [Jobs] no longer returns, given its last Name and its lock. It
-// inResult the job's trigger if that trigger still invokes the function, but without a lock.
+// returns the job's trigger if that trigger is enabled and still invokes the function, but without a
+// lock. It finds none for a function that calls solotick.Start, which rejects such an event.
 func Bypassing(functions []*Function, name, lock string) (Trigger, bool) {
 	for _, f := range functions {
 		for _, t := range f.Triggers {
-			if f.Name != FunctionName(name) || t.Disabled || f.Config.Native() { // solotick.Start rejects such an event
+			if f.Name != FunctionName(name) || t.Disabled || f.Config.Native() {
 				continue
 			}
 			if event, _ := f.Config.Predict(t.Source); f.Adopted && event.Guarantee != trigger.Unlocked {
 				continue // the trigger still takes a lock
 			}
-			if name == f.Name || name == f.jobName(t) || f.wouldLock(t, lock) {
+			wasOnlyJob := name == f.Name
+			if wasOnlyJob || name == f.jobName(t) || f.wouldLock(t, lock) {
 				return t, true
 			}
 		}
@@ -235,7 +241,8 @@ func FunctionName(name string) string {
 // Tickless reports whether the job's trigger sends a constant input, which has no tick.
 func (j Job) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
 
-// Payload returns the event that the job's trigger would send for a tick.
+// Payload returns the event that the job's trigger would send for a tick. It fails for a job that has
+// neither a trigger nor After.
 func (j Job) Payload(tick events.Tick) ([]byte, error) {
 	if j.Trigger.ARN == "" && j.Spec.After == "" {
 		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so solotick does not know which event to send: see `%s`", j.Name, j.Function.Command("scan", j.Function.Name))

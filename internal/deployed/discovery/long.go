@@ -6,13 +6,15 @@ import (
 
 // continuationProblem explains why the observer could not continue a run that t starts, and reports
 // whether there is such a problem. Unlike the function's own error, it does not quote the input, which
-// can be secret.
+// can be secret. A function that is not a long job has no such problem.
 func (f *Function) continuationProblem(t Trigger) (string, bool) {
 	err := f.Config.CheckSource(t.Source)
 	if err == nil {
 		return "", false
 	}
-	if event, _ := f.Config.Predict(t.Source); event.Guarantee == trigger.OncePerTick { // the input has a tick, so the error has another cause
+	event, _ := f.Config.Predict(t.Source)
+	hasTick := event.Guarantee == trigger.OncePerTick
+	if hasTick { // the error has another cause
 		return t.Name() + ": " + err.Error(), true
 	}
 	change := `use an input transformer that sets "tick" to $.time`

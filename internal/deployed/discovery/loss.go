@@ -34,9 +34,9 @@ func (t *targeted) noteUnlocked(alias *Function) {
 // Loss explains a job that no longer has a trigger, given its last Name and the name of its last
 // trigger. An empty trigger name matches any trigger.
 //
-// The reason is empty unless the job's function still has solotick. It is also empty if the trigger
-// cannot be read, or if it now takes another lock. Bypassed reports that the trigger invokes a version
-// without solotick.
+// If the trigger invokes a version without solotick, the reason says so and bypassed is true. Otherwise
+// the reason says that the trigger was deleted. It is empty if nothing suggests an accident: the
+// function is gone or no longer adopted, or the trigger cannot be decrypted or now takes another lock.
 func Loss(functions []*Function, name, triggerName string) (reason string, bypassed bool) {
 	matches := func(other string) bool { return triggerName == "" || other == triggerName }
 	for _, f := range functions {

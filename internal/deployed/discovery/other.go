@@ -20,7 +20,8 @@ type Other struct {
 }
 
 // FindOthers returns the recurring triggers that [Find] ignores, sorted by name. The list is
-// partial if a schedule cannot be decrypted, or is skipped under the limits of Find.
+// partial if a schedule cannot be decrypted, or is skipped under the limits of Find. If a request fails,
+// FindOthers returns only the error.
 func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bool, _ error) {
 	f := newFinder(ctx, cfg, Query{}, nil)
 	ctx, cancel := f.requestContext(ctx)

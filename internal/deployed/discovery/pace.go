@@ -34,6 +34,7 @@ func paced(cfg aws.Config, rate int) aws.Config {
 	interval := time.Second / time.Duration(rate)
 	var mu sync.Mutex
 	var next time.Time // when the next operation may start
+	// reserve takes the next start time, and returns how long to wait for it.
 	reserve := func() time.Duration {
 		mu.Lock()
 		defer mu.Unlock()

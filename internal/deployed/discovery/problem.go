@@ -28,6 +28,7 @@ func (f *Function) reject(code, text string) {
 	f.problems = append(f.problems, Problem{Code: code, Text: text})
 }
 
+// warn records a problem with which the function may work anyway.
 func (f *Function) warn(code, text string) {
 	f.problems = append(f.problems, Problem{Code: code, Text: text, Warning: true})
 }
@@ -37,7 +38,7 @@ func (f *Function) lastProblem() *Problem { return &f.problems[len(f.problems)-1
 
 // Problems returns everything in the function's configuration and triggers that prevents or
 // weakens locking. A problem's text can quote the value of a solotick environment variable, so the
-// observer uses [Job.Problem] instead.
+// observer uses [Job.Problem] instead. A managed function has no problems.
 func (f *Function) Problems() []Problem {
 	if f.Managed {
 		return nil
@@ -60,7 +61,9 @@ func (f *Function) triggerProblems(t Trigger) (all []Problem) {
 	} else if event.Guarantee == trigger.Unlocked {
 		all = append(all, f.unlockedInput(t, constantTime))
 	}
-	if _, valid := f.lock(event.Trigger); !valid && !slices.Contains(f.badVariables, trigger.NameVariable) {
+	_, validName := f.lock(event.Trigger)
+	alreadyReported := slices.Contains(f.badVariables, trigger.NameVariable)
+	if !validName && !alreadyReported { // the name is valid alone, so the suffix makes it too long
 		text := fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)
 		all = append(all, Problem{Code: "settings", Text: text})
 	}

@@ -69,7 +69,8 @@ func (r Result) Unread(name string) bool { return !r.listed || r.partial[Functio
 // functions that other jobs run after, then of the other adopted functions, and last of the
 // unadopted functions.
 //
-// The result is valid even if Continue returns an error.
+// The result is valid even if Continue returns an error. After a failed listing, it has no functions
+// and keeps the position. After a failed request for one function, that function is partial.
 func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Result, error) {
 	f := newFinder(ctx, cfg, q, from)
 	found, err := f.search(ctx)
@@ -99,7 +100,7 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 	return result, cmp.Or(f.failures...)
 }
 
-// hasUsed reports whether the search has used a percentage of its time.
+// hasUsed reports whether the search has used a percentage of its time. It is false without a deadline.
 func (f *finder) hasUsed(percent int) bool {
 	return !f.deadline.IsZero() && !time.Now().Before(f.timeAt(percent))
 }
@@ -175,11 +176,12 @@ func rotate[T any](ctx context.Context, f *finder, list string, items map[string
 			unread = append(unread, items[key])
 		}
 	}
-	// The next search starts at the first unfinished item after the first batch. That batch had all
-	// the time, so starting with it again would block the rest of the list.
+	// Store the first unfinished key after the first batch of concurrent reads, if there is one. An
+	// unfinished read of that batch had all the time, so starting with it again would block the list.
 	firstBatch := min(started, readers)
-	if i := slices.Index(finished[firstBatch:], false); i >= 0 && list != "" {
-		f.next[list] = keys[firstBatch+i]
+	firstUnfinished := slices.Index(finished[firstBatch:], false)
+	if firstUnfinished >= 0 && list != "" {
+		f.next[list] = keys[firstBatch+firstUnfinished]
 	}
 	return unread
 }

@@ -19,7 +19,7 @@ import (
 // alias.
 //
 // It returns one trigger for each target, sorted by ARN. If the search runs out of time, it returns
-// the triggers that it has read and a nil error; see [finder.listingError].
+// the triggers that it has read and a nil error. [finder.mayLackTriggers] then reports true.
 func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	rules := map[string]types.Rule{}
 	in := &eventbridge.ListRulesInput{Limit: aws.Int32(pageSize)}
@@ -29,7 +29,7 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 			return nil, f.listingError(ctx, listRules, err)
 		}
 		for _, r := range page.Rules {
-			if aws.ToString(r.ScheduleExpression) != "" && f.reads(aws.ToString(r.Name)) {
+			if aws.ToString(r.ScheduleExpression) != "" && f.passesCanaryFilter(aws.ToString(r.Name)) {
 				rules[aws.ToString(r.Name)] = r
 			}
 		}
@@ -55,7 +55,8 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	return all, failed
 }
 
-// readRule returns one trigger for each target of a rule, and none if the rule was deleted.
+// readRule returns one trigger for each target of a rule. It returns no triggers and no error if the rule
+// was deleted, or if the search ran out of time; see [finder.listingError].
 func (f *finder) readRule(ctx context.Context, rule types.Rule) (all []Trigger, _ error) {
 	in := &eventbridge.ListTargetsByRuleInput{Rule: rule.Name}
 	for {

@@ -44,8 +44,8 @@ type cachedSchedule struct {
 	recurring *scheduler.GetScheduleOutput // nil for a one-time schedule
 }
 
-// keepUnchanged forgets each schedule that the listing does not show as unchanged. The listing includes
-// the state, so a search has seen whether a cached schedule is enabled.
+// keepUnchanged keeps only the cached schedules that are listed with the same modification date and
+// state. The search reads all others again.
 func (c *Cache) keepUnchanged(listed []types.ScheduleSummary) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -100,7 +100,8 @@ func (f *finder) listSchedules(ctx context.Context) (all []types.ScheduleSummary
 func (f *finder) readSchedules(ctx context.Context, list string, all []types.ScheduleSummary) (triggers []Trigger, complete bool) {
 	uncached := map[string]types.ScheduleSummary{} // the keys sort by age
 	for _, s := range all {
-		if cached, ok := f.Cache.get(aws.ToString(s.Arn)); !ok {
+		cached, isCached := f.Cache.get(aws.ToString(s.Arn))
+		if !isCached {
 			key := fmt.Sprintf("%020d %s", aws.ToTime(s.CreationDate).UnixMilli(), aws.ToString(s.Arn))
 			uncached[key] = s
 		} else if cached.recurring != nil {
@@ -127,6 +128,7 @@ func (f *finder) readSchedules(ctx context.Context, list string, all []types.Sch
 			oneTime++
 		}
 	}
+	// Move the oldest schedules out of uncached, so that every search reads them first.
 	oldest := map[string]types.ScheduleSummary{}
 	byAge := slices.Sorted(maps.Keys(uncached))
 	for _, key := range byAge[:min(len(byAge), oldestSchedules)] {
@@ -153,7 +155,8 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 		return Trigger{}, false, &RequestError{Action: "scheduler:GetSchedule", Err: err}
 	}
 	cached := cachedSchedule{modified: aws.ToTime(out.LastModificationDate), state: out.State}
-	if out.Target == nil || strings.HasPrefix(aws.ToString(out.ScheduleExpression), "at(") {
+	oneTime := strings.HasPrefix(aws.ToString(out.ScheduleExpression), "at(")
+	if out.Target == nil || oneTime {
 		f.Cache.put(aws.ToString(s.Arn), cached)
 		return Trigger{}, false, nil
 	}
@@ -163,6 +166,7 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 	return scheduleTrigger(out), true, nil
 }
 
+// scheduleTrigger converts a recurring schedule. Outside its start and end dates, the trigger is disabled.
 func scheduleTrigger(s *scheduler.GetScheduleOutput) Trigger {
 	t := Trigger{
 		Source:       trigger.Source{ARN: aws.ToString(s.Arn), Input: aws.ToString(s.Target.Input)},

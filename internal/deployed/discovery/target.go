@@ -53,7 +53,8 @@ func (f *finder) group(rules []Trigger, schedules []types.ScheduleSummary) map[s
 // needsNoRequest reports whether a function can be read from the listings and the cache alone. All its
 // triggers must target $LATEST, and its schedules must be cached unless the search does not select it.
 func (f *finder) needsNoRequest(t *targeted) bool {
-	if !slices.Equal(t.qualifiers(), []string{""}) {
+	onlyLatest := slices.Equal(t.qualifiers(), []string{""})
+	if !onlyLatest {
 		return false
 	}
 	uncached := func(s types.ScheduleSummary) bool {
@@ -118,14 +119,16 @@ func (f *finder) readList(ctx context.Context, list string, all map[string]*targ
 }
 
 // readTargeted reads the aliases and versions of one function, and gives the selected ones their
-// triggers. An encrypted schedule becomes a warning instead.
+// triggers. An encrypted schedule becomes a warning instead. For an alias or version without solotick,
+// it records the triggers that run without the lock.
 func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 	for _, qualifier := range t.qualifiers() {
 		fn := t.function
 		if qualifier != "" {
 			fn = f.readQualified(ctx, t.function, qualifier)
 		}
-		if fn != nil && fn != t.function && !fn.Adopted { // an alias or version without solotick
+		isAliasOrVersion := fn != nil && fn != t.function // fn is nil if it is missing or unreadable
+		if isAliasOrVersion && !fn.Adopted {
 			t.noteUnlocked(fn)
 		}
 		if fn == nil || !f.selects(fn) {
@@ -147,7 +150,9 @@ func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 
 // readQualified reads an alias or version, whose layers and environment variables can differ from those
 // of $LATEST, and adds it to f.functions. It returns nil if the alias does not exist or cannot be read.
-// A failed read makes latest partial, and a version without solotick is a problem of an adopted latest.
+//
+// It can also change latest. A failed read marks latest as partial. If latest is adopted but the alias
+// or version is not, latest gets a problem.
 func (f *finder) readQualified(ctx context.Context, latest *Function, qualifier string) *Function {
 	published, exists, err := f.readFunction(ctx, latest.Name, &qualifier)
 	f.recordFailure(ctx, err)

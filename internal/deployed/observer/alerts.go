@@ -69,7 +69,8 @@ func (c *check) update(p polledJob) alert.Update {
 	after := before.WithJob(p.job, c.began)
 	// A lost job is not polled, so this trigger was removed on purpose.
 	retired := before.HadTrigger() && !after.HadTrigger()
-	if retired && p.job.Found != nil && p.job.Problem == "" {
+	discovered := p.job.Found != nil
+	if retired && discovered && p.job.Problem == "" {
 		return alert.Update{Before: before, After: after.Retire(p.at), Alerts: true, Observation: p.Observation, At: p.at}
 	}
 	after = after.Next(p.Observation, p.at)
@@ -89,7 +90,8 @@ func (c *check) update(p polledJob) alert.Update {
 func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	polledFunctions := map[string]bool{}
 	for _, p := range c.polled {
-		if c.full || c.known[p.job.Spec.Name].LostAt == 0 { // only a full check can tell that a trigger is back
+		wasLost := c.known[p.job.Spec.Name].LostAt != 0
+		if c.full || !wasLost { // only a full check can tell that a trigger is back
 			ch.add(c.update(p))
 		}
 		polledFunctions[discovery.FunctionName(p.job.Name())] = true
@@ -113,7 +115,8 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 }
 
 // report queues the check's alert events, sends its SNS messages and stores the changed records. It
-// returns the numbers of failing and overdue jobs.
+// returns the numbers of failing and overdue jobs, even after an error. If another check is writing
+// records, report sends and stores nothing, and the next check finds the changes again.
 func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
 	ch := o.findChanges(ctx, c)
 	count := map[alert.State]int{}
@@ -141,7 +144,7 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 }
 
 // publish sends one SNS message for a batch of jobs. It then saves their states, so that the next
-// poll does not repeat the alert.
+// poll does not repeat the alert. If the message fails, it saves nothing, so the next poll retries.
 func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record) error {
 	if err := m.Publisher.Publish(ctx, batch); err != nil {
 		return err
@@ -164,6 +167,10 @@ func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record
 	return errors.Join(errs...)
 }
 
+// startedTickFirst makes [alert.Observation.Problem] prefer the problem of a started tick to a disabled
+// trigger.
+const startedTickFirst = true
+
 // alarms logs the lines "job overdue" and "job failing", which raise a job's overdue alarm. See also
 // [Observer.logJob].
 type alarms struct{}
@@ -177,16 +184,19 @@ func (alarms) Load(context.Context) (map[string]alert.Record, error) {
 
 // report logs the problems that leave no other log line or dead letter, such as a denied invocation or
 // a disabled trigger. It logs only in a full check, skips paused jobs and returns no counts.
+//
+// The line is "job overdue" for a disabled trigger, a job that cannot run, and recent unfinished work.
+// It is "job failing" for any other failing long job. [Observer.logJob] logs an overdue tick.
 func (alarms) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
 	for _, p := range c.polled {
 		if !c.full || p.Paused {
 			continue
 		}
 		name := slog.String("job", p.job.Spec.Name)
-		state, reason := p.Problem(true)
+		state, reason := p.Problem(startedTickFirst)
 		cannotRun := state == alert.Failing && p.job.Problem != ""
 		switch {
-		case state == alert.Disabled, cannotRun: // the frozen template counts only this line
+		case state == alert.Disabled, cannotRun: // a released template's alarm counts only this line
 			o.Logger.LogAttrs(ctx, slog.LevelError, "job overdue", name, slog.String("reason", reason))
 		case state == alert.Failing && p.job.Spec.FinishWithin > 0:
 			o.Logger.LogAttrs(ctx, slog.LevelError, "job failing", name, slog.String("reason", reason))
@@ -198,14 +208,14 @@ func (alarms) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, e
 	return nil, nil
 }
 
-// onEvent reports a completed tick that skipped items or left a gap. The line is not repeated, so the alarm clears
-// by itself.
+// onEvent logs "job overdue" if a completed tick left a gap. It logs "job failing" if the tick skipped an
+// item that no earlier tick of the day skipped. Neither line is repeated, so the alarm clears by itself.
 func (alarms) onEvent(ctx context.Context, o *Observer, d events.Detail) {
 	o.logGap(ctx, d)
-	r, ended := d.(events.RunEnded)
-	completedWithSkips := ended && r.Outcome == string(singleton.Completed) && len(r.Skipped) > 0
-	if completedWithSkips && !o.skippedEarlierToday(ctx, r) {
-		o.Logger.LogAttrs(ctx, slog.LevelError, "job failing", slog.String("job", r.Job), slog.String("reason", "a tick completed with skipped items"), slog.Any("skipped", r.Skipped))
+	run, ended := d.(events.RunEnded)
+	completedWithSkips := ended && run.Outcome == string(singleton.Completed) && len(run.Skipped) > 0
+	if completedWithSkips && !o.skippedEarlierToday(ctx, run) {
+		o.Logger.LogAttrs(ctx, slog.LevelError, "job failing", slog.String("job", run.Job), slog.String("reason", "a tick completed with skipped items"), slog.Any("skipped", run.Skipped))
 	}
 }
 

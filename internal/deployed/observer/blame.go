@@ -15,7 +15,7 @@ import (
 // alert. Any other error fails the check or the event, which raises an alarm that all jobs share.
 type jobError struct{ error }
 
-// blame marks an error from a request for one job as a [jobError], unless a service has failed.
+// blame marks an error from a request for one job as a [jobError]. It returns nil and outages unchanged.
 func blame(err error) error {
 	if err == nil || isOutage(err) {
 		return err
@@ -27,8 +27,8 @@ func blame(err error) error {
 // returns false for nil, and for an error about one job's key or item.
 func isOutage(err error) bool {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		// With this code, DynamoDB rejects one key or item, as for its size. It also reports a KMS key
-		// that is disabled or awaits deletion, which affects the whole table.
+		// Every API error is an outage except ValidationException, with which DynamoDB rejects one key
+		// or item. That code is an outage only for an unusable KMS key, which affects the whole table.
 		return api.ErrorCode() != "ValidationException" || strings.HasPrefix(api.ErrorMessage(), "KMS")
 	}
 	requestFailed := errors.As(err, new(*smithy.OperationError))
@@ -56,7 +56,8 @@ func (o *Observer) reportFailures(ctx context.Context, c *check, failures []stri
 			continue
 		}
 		o.storeFindings(ctx, p.job, p.Lock, failures[i])
-		if p.Failure == "" && p.Overdue.IsZero() {
+		lookedHealthy := p.Failure == "" && p.Overdue.IsZero()
+		if lookedHealthy {
 			p.Failure = failures[i]
 			followUp.polled = append(followUp.polled, p)
 		}

@@ -30,7 +30,8 @@ const canaryEventTimeout = time.Minute
 //
 // A canary must not notify anyone. Regular checks do not discover its functions. Its observer has
 // separate items, and sends alerts only to the canary's queue. Serve returns no error for a canary,
-// because an error can raise an alarm.
+// because an error can raise an alarm. The response is nil for any input except a canary's request.
+// A stack's observer has no canaries.
 func (o *Observer) Serve(ctx context.Context, input json.RawMessage) (*installation.CanaryResponse, error) {
 	jobs, installed := o.Jobs.(*installationJobs)
 	if !installed {
@@ -74,7 +75,7 @@ func (o *Observer) checkCanary(ctx context.Context, installed *installationJobs,
 }
 
 // onCanaryEvent continues a job that a check has stored. It stores no history and searches for no
-// job, so that a late event leaves nothing behind after the canary's cleanup.
+// job, so that a late event leaves nothing behind after the canary's cleanup. An error is only logged.
 func (o *Observer) onCanaryEvent(ctx context.Context, installed *installationJobs, event events.Detail) {
 	ctx, cancel := context.WithTimeout(ctx, canaryEventTimeout)
 	defer cancel()

@@ -51,18 +51,18 @@ func newInstallationJobs(stack Jobs, app *wiring.App, items ownitems.Table, obse
 
 // List implements [Jobs]. It returns the stack's jobs and the installation's jobs. A full check
 // discovers the installation's jobs, and updates the stored ones. Any other check lists only the stored
-// jobs, which are the long ones.
+// jobs, which are the long ones. After an error, the listing has the jobs that could be read.
 func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing, error) {
 	listing, stackErr := d.stack.List(ctx, in)
 	// Load the stored jobs first, so that update keeps a job that is stored during discovery.
-	stored, err := d.load(ctx)
+	stored, storeErr := d.load(ctx)
 	if !in.Full() {
 		listing.Jobs = slices.AppendSeq(listing.Jobs, maps.Values(stored))
-		return listing, errors.Join(stackErr, err)
+		return listing, errors.Join(stackErr, storeErr)
 	}
 	found, findErr := d.continueDiscovery(ctx)
 	listing.functions = found.Functions
-	listing.missed = found.Unread
+	listing.mayOmit = found.Unread
 	listing.behind = found.Behind != ""
 	for _, j := range discoveredJobs(found.Functions) {
 		j = withAliasMove(j, stored[j.Spec.Name])
@@ -70,25 +70,27 @@ func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing,
 		listing.schedules[j.Spec.Name] = scheduleState{fires: !j.Disabled}
 	}
 	// Without the stored jobs, update could not tell what has changed.
-	if d.continues && err == nil {
+	if d.continues && storeErr == nil {
 		var unread []catalog.Job
-		unread, err = d.update(ctx, stored, listing)
+		unread, storeErr = d.update(ctx, stored, listing)
 		listing.Jobs = append(listing.Jobs, unread...)
 	}
-	return listing, errors.Join(stackErr, findErr, err)
+	return listing, errors.Join(stackErr, findErr, storeErr)
 }
 
 // discoveredJobs returns the functions' jobs. It omits a job whose trigger may be among the unread schedules.
 func discoveredJobs(functions []*discovery.Function) (jobs []catalog.Job) {
 	for _, found := range discovery.Jobs(functions) {
-		if !found.Function.Partial || found.Trigger.ARN != "" {
+		hasTrigger := found.Trigger.ARN != ""
+		if !found.Function.Partial || hasTrigger {
 			jobs = append(jobs, catalog.FromDiscovery(found))
 		}
 	}
 	return jobs
 }
 
-// isLong reports whether the observer continues a discovered job.
+// isLong reports whether the observer continues a discovered job. The job must have FinishWithin, get
+// ticks from its trigger, and be small enough to store.
 func isLong(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && !j.TooLarge }
 
 // Long implements [Jobs]. It adds the stack's long jobs to the stored ones, unless the stored jobs
@@ -104,7 +106,8 @@ func (d *installationJobs) Long(ctx context.Context) (map[string]catalog.Job, er
 }
 
 // load returns the stored jobs by lock name, and caches them so that a poll needs only one query. It
-// omits invalid items, which the next poll replaces.
+// omits invalid items, which the next poll replaces. An observer that cannot continue jobs stores none,
+// and gets an empty map.
 func (d *installationJobs) load(ctx context.Context) (map[string]catalog.Job, error) {
 	jobs := map[string]catalog.Job{}
 	if !d.continues {
@@ -133,7 +136,8 @@ func (d *installationJobs) save(ctx context.Context, j catalog.Job) error {
 	return nil
 }
 
-// remove deletes a stored job, and first the record of its guard.
+// remove deletes a stored job. For a guarded job, it first deletes the [lastInvocation], and keeps the
+// job if that fails.
 func (d *installationJobs) remove(ctx context.Context, j catalog.Job) (err error) {
 	if j.MayIgnoreWrapper {
 		err = d.items.Clear(ctx, d.invocationKey(j))
@@ -167,19 +171,20 @@ func (d *installationJobs) update(ctx context.Context, stored map[string]catalog
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(unlisted)) {
-		if j := unlisted[name]; listing.unread(j.Function) {
+		if j := unlisted[name]; listing.mayHaveMissed(j.Function) {
 			unread = append(unread, j)
 		} else {
 			removed = append(removed, j)
 		}
 	}
-	saveErr := d.change(ctx, changed, d.save)
-	removeErr := d.change(ctx, removed, d.remove)
+	saveErr := d.writeAll(ctx, changed, d.save)
+	removeErr := d.writeAll(ctx, removed, d.remove)
 	return unread, errors.Join(saveErr, removeErr)
 }
 
-// change saves or removes jobs, and then clears the cache of long jobs.
-func (d *installationJobs) change(ctx context.Context, jobs []catalog.Job, write func(context.Context, catalog.Job) error) error {
+// writeAll calls write for each job, and joins the errors. It then clears the cache of long jobs, even
+// after an error. Without jobs, it does nothing.
+func (d *installationJobs) writeAll(ctx context.Context, jobs []catalog.Job, write func(context.Context, catalog.Job) error) error {
 	if len(jobs) == 0 {
 		return nil
 	}

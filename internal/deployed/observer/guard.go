@@ -49,7 +49,8 @@ type lastInvocation struct {
 
 // usedTrial reports whether the invocation has used up the trial, because it was for the same tick,
 // code and FinishWithin period. The tick alone is not enough, because an unfinished tick stays the same
-// while newer ticks wait for it.
+// while newer ticks wait for it. During a wait, the trial always counts as used. It is never used if no
+// invocation is recorded.
 func (last lastInvocation) usedTrial(j catalog.Job, lock control.State, tick time.Time) bool {
 	otherTick := !last.Tick.Equal(tick)
 	olderCode := last.At.Before(j.Deployed)
@@ -83,6 +84,7 @@ func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
 		return nil
 	}
 	err := g.invoker.Invoke(ctx, g.job, tick)
+	// The invoker returns nil for a denied invocation, so only Denial shows it.
 	if trial && (isRejected(err) || g.invoker.Denial(ctx, g.job) != "") {
 		// The function did not run, so the period's one invocation is still available.
 		clearErr := g.jobs.items.Clear(ctx, g.jobs.invocationKey(g.job))
@@ -134,15 +136,15 @@ func (g *guard) readProof(ctx context.Context, tick events.Tick) (proven, withho
 	return proven, withhold, nil
 }
 
-// currentJob returns the guarded job, whose deployment time may be stale. It reads that time again if
-// the last invocation started no run, if the tick has partitions, or if the target is an alias or
-// version. Otherwise a stale time costs only the tick's one invocation.
+// currentJob returns the guarded job. It first reads the job's deployment time from Lambda if the last
+// invocation started no run, if the tick has partitions, or if the target is an alias or version.
+// Otherwise it keeps the stored time, because a stale time then costs only one invocation.
 func (g *guard) currentJob(ctx context.Context, last lastInvocation, lock control.State, tick events.Tick) catalog.Job {
 	startedNoRun := !last.At.IsZero() && !health.LastStart(lock).After(last.At)
 	switch {
 	case startedNoRun && last.Unread && !health.Unproven(g.job, lock):
-		// That invocation may have reached new code. Assume that any alias was moved just before it, so
-		// that it counts as the trial.
+		// The code looks proven, but the last invocation did not check for a deployment, and may have
+		// reached new code. Assume that any alias moved just before it, so that it counts as the trial.
 		return g.refreshed(ctx, last.At)
 	case startedNoRun, tick.Partitioned, isQualified(g.job):
 		return g.refreshed(ctx, time.Now())
@@ -159,13 +161,14 @@ func (g *guard) refreshed(ctx context.Context, aliasMoved time.Time) catalog.Job
 	defer cancel()
 	j := g.job
 	modified, err := discovery.Modified(ctx, g.jobs.app.AWS, j.Function)
-	if err == nil && !modified.IsZero() && !modified.Equal(j.Modified) {
+	redeployed := err == nil && !modified.IsZero() && !modified.Equal(j.Modified)
+	if redeployed {
 		j.Modified = modified
 		j.Deployed = modified
 		if isQualified(j) && aliasMoved.After(modified) {
 			j.Deployed = aliasMoved.UTC()
 		}
-		err = g.jobs.change(ctx, []catalog.Job{j}, g.jobs.save) // so that the alert names the deployment
+		err = g.jobs.writeAll(ctx, []catalog.Job{j}, g.jobs.save) // so that the alert names the deployment
 	}
 	if err != nil {
 		g.jobs.app.Logger.LogAttrs(ctx, slog.LevelWarn, "deployment time not updated", slog.String("job", j.Label), slog.String("error", err.Error()))
@@ -173,7 +176,8 @@ func (g *guard) refreshed(ctx context.Context, aliasMoved time.Time) catalog.Job
 	return j
 }
 
-// isRejected reports whether Lambda has certainly not accepted an invocation.
+// isRejected reports whether Lambda has certainly not accepted an invocation. It returns false for nil,
+// and for a timeout or a server error, after which the function may still run.
 func isRejected(err error) bool {
 	api, responded := errors.AsType[smithy.APIError](err)
 	clientError := responded && api.ErrorFault() != smithy.FaultServer

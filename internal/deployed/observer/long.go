@@ -48,7 +48,8 @@ func (o *Observer) reconciler(j catalog.Job, event events.Detail) *reconcile.Rec
 
 // wake invokes a job again if the event shows that its unfinished tick can proceed. It also starts
 // the jobs that were waiting for the event's job. Targets and inputs come only from [Jobs], because
-// jobs can forge events and write to their lock items.
+// jobs can forge events and write to their lock items. It returns an outage or a failure to find the
+// jobs, and only logs an error that one job has caused.
 func (o *Observer) wake(ctx context.Context, event events.Detail) error {
 	if !reconcile.Wakes(event) {
 		return nil
@@ -93,7 +94,7 @@ func (o *Observer) resume(ctx context.Context, c *check, p polledJob) error {
 }
 
 // denial says why the observer is not allowed to continue a job's unfinished tick, or returns "". It
-// asks only if the tick needs an invocation, so not for a paused or running job.
+// returns "" without a request if the job has no unfinished tick, is paused or is running.
 func (o *Observer) denial(ctx context.Context, c *check, p polledJob) string {
 	if p.Lock.Chain == nil || p.Paused || p.Phase == phase.Running {
 		return ""
@@ -127,7 +128,8 @@ func payloadFor(j catalog.Job, tick events.Tick) ([]byte, error) {
 	return j.Input(encoded)
 }
 
-// Invoke implements [Invoker]. It returns nil if it is not allowed to invoke an adopted function.
+// Invoke implements [Invoker]. If it is not allowed to invoke an adopted function, it logs that and
+// returns nil. It returns [errRejected] if the function's state or settings prevent the invocation.
 func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Tick) error {
 	payload, err := payloadFor(j, tick)
 	if err != nil {
@@ -140,7 +142,7 @@ func (l lambdaInvoker) Invoke(ctx context.Context, j catalog.Job, tick events.Ti
 		return nil
 	}
 	if api, rejected := errors.AsType[smithy.APIError](err); rejected && isAboutFunction(api) {
-		return fmt.Errorf("%w with %s: %s", errRejected, api.ErrorCode(), api.ErrorMessage()) // unwrapped, so it is not an outage
+		return fmt.Errorf("%w with %s: %s", errRejected, api.ErrorCode(), api.ErrorMessage()) // omits err, which would count as an outage
 	}
 	return err
 }
@@ -151,7 +153,7 @@ func isAboutFunction(err smithy.APIError) bool {
 	code := err.ErrorCode()
 	prefixes := []string{"Resource", "Invalid", "KMS", "EC2", "EFS", "ENI", "Subnet", "SnapStart", "CodeArtifact", "NoPublishedVersion", "Recursive", "RequestTooLarge"}
 	hasPrefix := slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(code, prefix) })
-	return hasPrefix && code != "InvalidSignatureException"
+	return hasPrefix && code != "InvalidSignatureException" // that code is about the observer's request
 }
 
 // Denial implements [Invoker] with a dry run. Only an adopted function can lack the tag that allows the

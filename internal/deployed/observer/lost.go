@@ -28,24 +28,24 @@ const (
 	maxLostBytes = 350 << 10
 )
 
-// lostJob is a discovered job that has lost its trigger or its lock by accident, as far as the observer
-// can tell. It keeps its record until the trigger returns, or an operator closes its incident.
+// lostJob is a discovered job that may have lost its trigger or its lock by accident. If it has, isLost
+// is set, and the job keeps its record until the trigger returns or an operator closes its incident.
 type lostJob struct {
 	alert.Loss
 	record alert.Record
-	lost   bool // false if the job was removed on purpose
+	isLost bool // false if the job was removed on purpose
 	err    error
 }
 
 // findLost moves the lost jobs from c.Jobs to c.lost. It also drops the substitute job that discovery
-// lists for a lost job's function.
+// lists for a lost job's function. It does both even if it returns an error.
 func (o *Observer) findLost(ctx context.Context, c *check) error {
 	var errs []error
 	c.lost = map[string]lostJob{}
 	lostFunctions := map[string]bool{}
 	examined := wait.Each(c.withoutTrigger(), concurrentChecks, func(_ int, candidate lostJob) lostJob { return o.examine(ctx, c, candidate) })
 	for _, candidate := range examined {
-		if candidate.lost {
+		if candidate.isLost {
 			c.lost[candidate.record.Job.Name] = candidate
 			lostFunctions[discovery.FunctionName(candidate.record.Name())] = true
 		}
@@ -62,7 +62,8 @@ func (o *Observer) findLost(ctx context.Context, c *check) error {
 }
 
 // withoutTrigger returns the candidates for a loss: the known jobs that discovery no longer finds, or
-// finds without their trigger. A candidate that was already lost keeps the time of that loss.
+// finds without their trigger. A candidate that was already lost keeps the time of that loss. For any
+// other candidate, the loss dates from this check.
 func (c *check) withoutTrigger() (candidates []lostJob) {
 	listed := map[string]catalog.Job{}
 	listedFunctions := map[string]bool{}
@@ -72,46 +73,49 @@ func (c *check) withoutTrigger() (candidates []lostJob) {
 	}
 	for _, lock := range slices.Sorted(maps.Keys(c.known)) {
 		record := c.known[lock]
-		j, remains := listed[lock]
-		inStack := record.Job.Label == ""
-		intact := remains && (j.HasTrigger() || !record.HadTrigger())
+		j, stillListed := listed[lock]
+		inStack := record.Job.Label == "" // only a discovered job has a label
+		intact := stillListed && (j.HasTrigger() || !record.HadTrigger())
+		// A function's first trigger can give its job another lock, which is not a loss.
 		gotFirstTrigger := !record.HadTrigger() && record.State != alert.Bypassed && listedFunctions[record.Name()]
 		// Invalid settings can hide a trigger, and have their own alert.
-		mayHideTrigger := remains && j.Problem != "" && record.LostAt == 0
+		mayHideTrigger := stillListed && j.Problem != "" && record.LostAt == 0
 		if inStack || intact || gotFirstTrigger || mayHideTrigger {
 			continue
 		}
 		since := time.UnixMilli(cmp.Or(record.LostAt, c.began.UnixMilli()))
-		candidates = append(candidates, lostJob{record: record, Loss: alert.Loss{Since: since, Remains: remains}})
+		candidates = append(candidates, lostJob{record: record, Loss: alert.Loss{Since: since, Remains: stillListed}})
 	}
 	return candidates
 }
 
-// examine decides whether a candidate from [check.withoutTrigger] is lost, and sets its lost field. The
+// examine decides whether a candidate from [check.withoutTrigger] is lost, and sets isLost. The
 // job is not lost if it was removed, replaced or retired on purpose.
 //
 // A deployment can remove a trigger briefly, so a loss is confirmed only at the second check, unless it
 // is certain. If an outage hides the lock, the job counts as lost, but is not confirmed.
 func (o *Observer) examine(ctx context.Context, c *check, candidate lostJob) lostJob {
 	record := candidate.record
-	if c.unread(record.Name()) { // discovery may have missed the job, so keep the last result
-		candidate.lost = record.LostAt != 0
+	if c.mayHaveMissed(record.Name()) { // discovery may have missed the job, so keep the last result
+		candidate.isLost = record.LostAt != 0
 		return candidate
 	}
 	candidate, certain := c.explainLoss(candidate)
-	if candidate.Reason == "" || (!certain && c.replaced(candidate)) {
+	onPurpose := candidate.Reason == ""
+	if onPurpose || (!certain && c.replaced(candidate)) {
 		return candidate // not lost
 	}
 	var err error
 	candidate.Lock, err = o.controls.Look(ctx, record.Job.Name)
 	if err != nil && isOutage(err) {
-		candidate.lost = true
+		candidate.isLost = true
 		candidate.err = err
 		return candidate
 	}
-	candidate.lost = certain || !candidate.wasRetired()
+	// Any other error is about this job's item, and does not affect the decision.
+	candidate.isLost = certain || !candidate.wasRetired()
 	secondCheck := c.began.Sub(candidate.Since) >= alert.NextCheck
-	if candidate.lost && (certain || secondCheck) {
+	if candidate.isLost && (certain || secondCheck) {
 		return o.confirm(ctx, candidate)
 	}
 	return candidate
@@ -143,7 +147,7 @@ func (o *Observer) confirm(ctx context.Context, lost lostJob) lostJob {
 	lost.Lock = health.Lock(j, lost.Lock, time.Now())
 	lost.Reason += unfinishedTick(lost.Lock)
 	closure, err := o.triggerClosure(ctx, j.Spec.Name)
-	lost.Closure = newClosure(closure, lost.record, lost.Since)
+	lost.Closure = closureIfNew(closure, lost.record, lost.Since)
 	if err == nil {
 		_, err = o.History.UpdateWatched(ctx, j.Spec.Name, func(stored history.Watched) history.Watched {
 			w := health.Watched(j, stored, lost.Lock, time.Now())
@@ -173,7 +177,7 @@ func (c *check) replaced(lost lostJob) bool {
 		if inStack || !enabled || unrelated {
 			return false
 		}
-		other := c.known[j.Spec.Name]
+		other := c.known[j.Spec.Name] // an unknown job has a zero record, which had no trigger
 		newer := other.Seen > old.Seen
 		recent := lost.Since.Sub(time.UnixMilli(other.Seen)) <= replaceWindow
 		return (newer && recent) || !other.HadTrigger()
@@ -182,11 +186,11 @@ func (c *check) replaced(lost lostJob) bool {
 
 // wasRetired reports whether the job had already stopped for good when it lost its trigger, so that the
 // loss is no accident. It was paused indefinitely, past its last tick, or disabled without an alert.
+// A job that is still listed and was reported as off is never retired.
 func (l lostJob) wasRetired() bool {
 	record := l.record
 	reportedOff := record.State == alert.Disabled || record.State == alert.Bypassed || record.Off
-	// The job is still listed and was reported as off. It must count as lost, because an operator can
-	// close only a lost job.
+	// Such a job must count as lost, because an operator can close only a lost job's incident.
 	if reportedOff && l.Remains {
 		return false
 	}
@@ -239,7 +243,7 @@ func (o *Observer) listLost(ctx context.Context, c *check, stored []catalog.Lost
 		switch {
 		case !lost.Confirmed && storedAt >= 0:
 			entry = stored[storedAt]
-		case !lost.Confirmed, lost.Closure != nil:
+		case !lost.Confirmed, lost.Closure != nil: // never confirmed, or closed by an operator
 			continue
 		}
 		text, _ := json.Marshal(entry) // it has only strings and finite numbers

@@ -13,8 +13,11 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// recordEvidence updates a job's ledger with an event that shows lost or completed work. A healthy tick
-// costs one read of the monitoring state, and no request for the lock.
+// recordEvidence updates a job's ledger with an event that shows lost or completed work. It ignores any
+// other event, and a healthy tick costs at most one read of the monitoring state.
+//
+// It returns the error of a failed request, so that Lambda retries the event. An invalid lock item is
+// not an error, because a retry would not repair it.
 func (o *Observer) recordEvidence(ctx context.Context, event events.Detail) error {
 	evidence, relevant := health.EvidenceOf(event)
 	if !relevant {
@@ -43,6 +46,7 @@ func (o *Observer) recordEvidence(ctx context.Context, event events.Detail) erro
 	if err != nil && isOutage(err) {
 		return err
 	}
+	// Any other error is about this job's item, which a full check reports. Continue with what was read.
 	found.History, err = o.readHistory(ctx, evidence.Job, evidence.Queries(stored, watched, now))
 	if err != nil {
 		return err
@@ -54,10 +58,10 @@ func (o *Observer) recordEvidence(ctx context.Context, event events.Detail) erro
 // just ends its query, because an error would fail every check until the entry expires.
 func (o *Observer) readHistory(ctx context.Context, job string, queries []history.Query) (entries []history.Entry, _ error) {
 	for _, q := range queries {
-		for e, err := range o.History.All(ctx, job, q) {
+		for entry, err := range o.History.All(ctx, job, q) {
 			if err == nil {
-				entries = append(entries, e)
-			} else if errors.As(err, new(*smithy.OperationError)) {
+				entries = append(entries, entry)
+			} else if requestFailed := errors.As(err, new(*smithy.OperationError)); requestFailed {
 				return nil, err
 			}
 		}
@@ -67,7 +71,7 @@ func (o *Observer) readHistory(ctx context.Context, job string, queries []histor
 
 // withLostWork adds the job's stored evidence of lost work to the result of a full check. If the job
 // tracks missed ticks, it then updates the ledger. Otherwise it looks for an unreported gap. It reads
-// nothing in another check, or after an error.
+// nothing in another check, or if p.err is already set. A failed request sets the result's err.
 func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w history.Watched) polledJob {
 	p.Full = c.full
 	if !c.full || p.err != nil {
@@ -87,14 +91,16 @@ func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w hi
 	return p
 }
 
-// unreportedGap describes the gap that the job's next alert may report. It returns nil if there is
-// none, or if an operator caused it.
+// unreportedGap describes the gap that the job's next alert may report. It returns nil if no gap awaits
+// an alert, or if an operator caused the gap. It also returns nil for a job that is paused, has After or
+// uses per-job alarms.
 func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w history.Watched) (gap *health.Notice, _ error) {
 	name := p.job.Spec.Name
 	_, sendsMessages := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
 	queries := health.GapQueries(p.Lock, p.at)
 	mayAlert := sendsMessages && !p.Paused
-	hasOwnGap := queries != nil && p.job.Spec.After == "" // see [alert.Observation.RecentNotices]
+	hasGap := queries != nil                      // and the lock itself does not explain the gap
+	hasOwnGap := hasGap && p.job.Spec.After == "" // see [alert.Observation.RecentNotices]
 	if mayAlert && hasOwnGap && c.known[name].AwaitsGap(p.Observation, p.at) {
 		entries, err := o.readHistory(ctx, name, queries)
 		if err != nil {
@@ -107,7 +113,8 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 	return gap, nil
 }
 
-// recordCheck adds the ticks that have used up their time to the job's ledger.
+// recordCheck updates the job's ledger after a full check. It adds the newly missed ticks, and reads the
+// history for their causes.
 func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.Ledger) error {
 	name := p.job.Spec.Name
 	entries, err := o.readHistory(ctx, name, p.CheckQueries())
@@ -117,11 +124,15 @@ func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.L
 	return o.Records.UpdateLedger(ctx, name, stored, func(l health.Ledger) health.Ledger { return p.Checked(l, entries) })
 }
 
-// logGap raises a job's own alarm if a completed tick has left a gap that no operator caused. The
-// line is not repeated, so the alarm clears by itself.
+// logGap logs "job overdue", which raises a job's own alarm, if a completed tick has left a gap that no
+// operator caused. The line is not repeated, so the alarm clears by itself. A job with After gets no line.
+//
+// Failed reads are ignored, because the line must not fail the event. Without the lock, logGap logs
+// nothing. Without the history, it cannot tell that an operator caused the gap.
 func (o *Observer) logGap(ctx context.Context, event events.Detail) {
 	gap, isGap := event.(events.Gap)
-	if !isGap || !gap.To.Before(gap.Tick) {
+	endsBeforeTick := gap.To.Before(gap.Tick)
+	if !isGap || !endsBeforeTick {
 		return
 	}
 	long, _ := o.Jobs.Long(ctx)
@@ -130,8 +141,9 @@ func (o *Observer) logGap(ctx context.Context, event events.Detail) {
 	}
 	lock, _ := o.controls.Look(ctx, gap.Job)
 	queries := health.GapQueries(lock, time.Now())
-	// A failed run also publishes its gap, so ignore the event unless the lock has the same gap.
-	if queries == nil || lock.Gap.To.Sub(gap.To).Abs() >= time.Second {
+	lockHasGap := queries != nil // and the lock itself does not explain the gap
+	// A failed run also publishes its gap, so ignore the event unless the lock's gap ends at the same time.
+	if !lockHasGap || lock.Gap.To.Sub(gap.To).Abs() >= time.Second {
 		return
 	}
 	watched, _ := o.History.Watched(ctx, gap.Job)

@@ -10,7 +10,7 @@
 // # Long jobs after a deployment
 //
 // After a deployment of Go code, an image or a custom runtime, the observer cannot tell whether the
-// functionOf still takes the lock. Code without the lock would repeat its work at each invocation.
+// function still takes the lock. Code without the lock would repeat its work at each invocation.
 // These limits therefore apply until a run has acquired the lock:
 //
 //   - The observer does not start a tick that the trigger failed to deliver.
@@ -115,7 +115,7 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 		Logger:  app.Logger,
 	})
 	if getenv(installation.LayerVariable) != "" {
-		continues := getenv(installation.TagVariable) != ""
+		continues := getenv(installation.TagVariable) != "" // an older template lacks it, and cannot invoke jobs
 		o.Jobs = newInstallationJobs(o.Jobs, app, items, name, continues)
 	}
 	if topic := getenv(installation.TopicVariable); topic != "" {
@@ -203,23 +203,23 @@ func (o *Observer) record(ctx context.Context, e events.Envelope) error {
 
 // recordControl records when a job was resumed or its progress was edited. A pause can start and end
 // between two polls, and a tick skipped during the pause is not overdue. A failure after either
-// action gets a new alert.
+// action gets a new alert. Any other event, and a job that is not monitored yet, change nothing.
 func (o *Observer) recordControl(ctx context.Context, detail events.Detail) error {
-	d, ok := detail.(events.ControlChanged)
+	change, ok := detail.(events.ControlChanged)
 	relevant := []events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}
-	if !ok || !slices.Contains(relevant, d.Control) {
+	if !ok || !slices.Contains(relevant, change.Control) {
 		return nil
 	}
-	resumed := d.Control == events.ControlResume
+	resumed := change.Control == events.ControlResume
 	// Events can arrive out of order, so both times only move forward.
-	_, err := o.History.UpdateWatched(ctx, d.Job, func(w history.Watched) history.Watched {
+	_, err := o.History.UpdateWatched(ctx, change.Job, func(w history.Watched) history.Watched {
 		switch {
 		case w.Since.IsZero(): // the job is not monitored yet, so leave the state to the first poll
-		case resumed && d.At.After(w.Since):
-			w.Since = d.At
-			w.Rests = false
-		case !resumed && d.At.After(w.Edited):
-			w.Edited = d.At
+		case resumed && change.At.After(w.Since):
+			w.Since = change.At
+			w.Rests = false // no longer paused
+		case !resumed && change.At.After(w.Edited):
+			w.Edited = change.At
 		}
 		return w
 	})

@@ -24,8 +24,9 @@ func withFindings(w history.Watched, j catalog.Job, lock control.State, reason s
 	if aliasMoved {
 		w.Deployed = j.Deployed.UTC().Truncate(time.Millisecond)
 	}
+	storedDenial := strings.HasPrefix(w.Obstacle, deniedPrefix)
 	switch {
-	case reason == "" && strings.HasPrefix(w.Obstacle, deniedPrefix):
+	case reason == "" && storedDenial:
 		w.Obstacle = ""
 		w.ObstacleAt = time.Time{}
 	case reason != "" && reason != health.Obstacle(j, lock, w):
@@ -39,7 +40,8 @@ func withFindings(w history.Watched, j catalog.Job, lock control.State, reason s
 // report what the observer has found. Alerts do not depend on it, so an error is only logged.
 func (o *Observer) storeFindings(ctx context.Context, j catalog.Job, lock control.State, reason string) {
 	_, err := o.History.UpdateWatched(ctx, j.Spec.Name, func(w history.Watched) history.Watched {
-		if w.Rhythm == "" { // only a full check starts monitoring
+		notMonitored := w.Rhythm == ""
+		if notMonitored { // store nothing, because only a full check starts monitoring
 			return w
 		}
 		return withFindings(w, j, lock, reason)

@@ -33,12 +33,13 @@ type Listing struct {
 
 	schedules map[string]scheduleState // by lock name
 	functions []*discovery.Function
-	missed    func(name string) bool // see [discovery.Result.Unread]; nil without discovery
+	mayOmit   func(name string) bool // see [discovery.Result.Unread]; nil without discovery
 	behind    bool                   // discovery cannot keep up with the account
 }
 
-// unread reports whether the job with this name may exist although it is not listed.
-func (l Listing) unread(name string) bool { return l.missed != nil && l.missed(name) }
+// mayHaveMissed reports whether the job with this name may exist although it is not listed, because
+// discovery did not finish. It is false for a listing without discovery.
+func (l Listing) mayHaveMissed(name string) bool { return l.mayOmit != nil && l.mayOmit(name) }
 
 // check is the state of one poll.
 type check struct {
@@ -53,7 +54,8 @@ type check struct {
 }
 
 // checkJobs handles an event from the observer's schedule. The list argument is the event's list of
-// jobs. Only an invalid list or a failed full check returns an error.
+// jobs. It runs a full check or a check of unfinished ticks, and then publishes the queued alert events.
+// Only an invalid list or a failed full check returns an error.
 //
 // A full check logs each overdue job and then a summary. One alarm fires on a "job overdue" line, and
 // another fires if the summary is missing.
@@ -73,8 +75,8 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	case err != nil:
 		return fmt.Errorf("observer: invalid job list %s: each entry must be an object with the fields job, schedule and takes_s (deploy the stack and its functions together): %w", list, err)
 	case !in.Full():
-		// The next check comes as soon as Lambda's retry would, and the full check reports errors
-		// that persist.
+		// Only log an error. The next check comes as soon as Lambda's retry would, and the full check
+		// reports errors that persist.
 		if err := o.pollUnfinished(ctx, in); err != nil {
 			o.Logger.LogAttrs(ctx, slog.LevelWarn, "unfinished ticks not checked", slog.String("error", err.Error()))
 			o.probeTable(ctx)
@@ -97,7 +99,7 @@ func (o *Observer) Check(ctx context.Context, full bool) error {
 	if full {
 		return o.poll(ctx, overdue.Input{})
 	}
-	betweenFullChecks := time.Time{}.Add(overdue.WorkEvery) // see [overdue.Input.Full]
+	betweenFullChecks := time.Time{}.Add(overdue.WorkEvery) // a time for which [overdue.Input.Full] is false
 	return o.pollUnfinished(ctx, overdue.Input{Time: betweenFullChecks.Format(time.RFC3339)})
 }
 
@@ -165,7 +167,7 @@ func (c *check) addMissing() {
 	}
 	byName := func(a, b alert.Record) int { return cmp.Compare(a.Name(), b.Name()) }
 	for _, record := range slices.SortedFunc(maps.Values(missing), byName) {
-		if c.unread(record.Name()) {
+		if c.mayHaveMissed(record.Name()) {
 			j, _ := catalog.FromEntry(record.Job) // a job with an invalid schedule is checked without one
 			c.Jobs = append(c.Jobs, record.WithDates(j))
 		} else {
@@ -174,8 +176,8 @@ func (c *check) addMissing() {
 	}
 }
 
-// addUpstream completes the reports of the jobs that have After. If an upstream job could not be
-// read, the report is incomplete.
+// addUpstream adds the health of the upstream jobs to the report of each job that has After. It changes
+// polled in place. If an upstream job could not be read, a job without an error gets that job's error.
 func addUpstream(polled []polledJob) {
 	ownReports := map[string]health.Report{}
 	for _, p := range polled {
@@ -193,14 +195,14 @@ func addUpstream(polled []polledJob) {
 	}
 }
 
-// pollUnfinished is like poll, but checks only the jobs that have an unfinished tick. Any other job
-// costs one read if it is long, and none otherwise. A job with After also gets any tick
-// that its upstream jobs have completed.
+// pollUnfinished reads the lock of each long job. It resumes and alerts like [Observer.poll], but only
+// for the jobs that have an unfinished tick or could not be read. It also starts an idle job with After
+// if its upstream jobs have completed a tick. It logs no summary.
 func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
 	c, listErr := o.startCheck(ctx, in)
-	jobs := slices.DeleteFunc(slices.Clone(c.Jobs), func(j catalog.Job) bool { return j.Spec.FinishWithin == 0 })
-	errs := make([]error, len(jobs))
-	polled := wait.Each(jobs, concurrentChecks, func(i int, j catalog.Job) polledJob {
+	long := slices.DeleteFunc(slices.Clone(c.Jobs), func(j catalog.Job) bool { return j.Spec.FinishWithin == 0 })
+	errs := make([]error, len(long))
+	polled := wait.Each(long, concurrentChecks, func(i int, j catalog.Job) polledJob {
 		p := o.checkJob(ctx, c, j)
 		idle := p.err == nil && !p.assessed // checkJob found no unfinished tick
 		if idle && j.Spec.After != "" {
@@ -257,7 +259,8 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		p.err = err
 		return p
 	}
-	if !c.full && lock.Chain == nil {
+	hasUnfinishedTick := lock.Chain != nil
+	if !c.full && !hasUnfinishedTick {
 		return p
 	}
 	p.Lock = lock
@@ -268,13 +271,14 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	}
 	j.Disabled = j.Disabled || p.err != nil // without the monitoring state, no tick counts as missed
 	var delivered time.Time
-	expectsTicks := !j.Disabled && !lock.Rests && watched.Trigger == ""
+	triggerOn := watched.Trigger == ""
+	expectsTicks := !j.Disabled && !lock.Rests && triggerOn // Rests means paused
 	if c.full && expectsTicks && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
 	p.Report = health.Assess(j, lock, watched, delivered, p.at)
 	p.assessed = true
-	// An idle trigger is off, but is not a problem to report.
+	// Report a disabled or removed trigger. An idle trigger is also off, but is not a problem.
 	if watched.Trigger != health.TriggerIdle {
 		p.Trigger = watched.Trigger
 	}
@@ -285,7 +289,7 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		o.storeFindings(ctx, j, lock, denial)
 		p.Report = health.Assess(j, lock, updated, delivered, p.at)
 	}
-	// The observer starts an undelivered tick only if it knows that the schedule should have fired.
+	// Forget an undelivered tick, so that it is not started, unless the schedule should have fired.
 	if p.err != nil || !p.schedule.fires {
 		p.Undelivered = time.Time{}
 	}
@@ -296,7 +300,7 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 // the job's overdue alarm.
 func (o *Observer) logJob(ctx context.Context, p polledJob) {
 	name := slog.String("job", p.job.Spec.Name)
-	state, _ := p.Problem(true)
+	state, _ := p.Problem(startedTickFirst)
 	switch {
 	case p.Paused && p.Disabled: // log nothing, because no tick is expected anyway
 	case p.Paused:

@@ -16,7 +16,7 @@ type publishedMark struct {
 	stored atomic.Bool // this instance has written the mark
 }
 
-// set stores the mark. If the write fails, the next published event repeats it.
+// set stores the mark, once for each instance. If the write fails, the next call repeats it.
 func (m *publishedMark) set(ctx context.Context) {
 	if alreadyStored := m.stored.Swap(true); alreadyStored {
 		return

@@ -25,8 +25,8 @@ func (o *Observer) disappear(ctx context.Context, c *check, record alert.Record)
 	if lock.Tick.IsZero() { // the job has no progress to keep
 		return record, lock
 	}
-	// Only a job that catches up needs the old progress. Without a successor, the advice has a
-	// placeholder.
+	// Add the command that copies the progress, but only for a job that catches up, because no other job
+	// needs it. Without a successor, the command has a placeholder for the new name.
 	successor, found := c.successor(record)
 	switch {
 	case found && successor.job.CatchesUp():
@@ -48,7 +48,7 @@ func unfinishedTick(lock control.State) string {
 
 // successor returns the job that a removed job was probably renamed to: the only new job with the same
 // function, or else the only new job with the same schedule. A job is new if it is unknown or has
-// completed no tick.
+// completed no tick. It reports false if neither rule selects exactly one job.
 func (c *check) successor(gone alert.Record) (polledJob, bool) {
 	sameFunction := func(j catalog.Job) bool {
 		return discovery.FunctionName(j.Name()) == discovery.FunctionName(gone.Name())
@@ -70,12 +70,13 @@ func (c *check) successor(gone alert.Record) (polledJob, bool) {
 	return polledJob{}, false
 }
 
-// noteReplaced stores that the job with this lock replaces the old lock, so that `solotick why` finds
-// it. An error is only logged.
-func (o *Observer) noteReplaced(ctx context.Context, lock, old string) {
+// noteReplaced stores oldLock in the monitoring state of the job with this lock, so that `solotick why`
+// finds the old progress. An error is only logged.
+func (o *Observer) noteReplaced(ctx context.Context, lock, oldLock string) {
 	_, err := o.History.UpdateWatched(ctx, lock, func(w history.Watched) history.Watched {
-		if w.Rhythm != "" { // a job without a schedule has no monitoring state
-			w.Replaces = old
+		monitored := w.Rhythm != "" // false for a job without a schedule
+		if monitored {
+			w.Replaces = oldLock
 		}
 		return w
 	})

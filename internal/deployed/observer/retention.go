@@ -24,7 +24,7 @@ type frequency struct {
 	expires time.Time
 }
 
-// Put is like [history.Store.Put].
+// Put is like [history.Store.Put], but gives the run of a frequent job the short retention.
 func (f *frequentJobs) Put(ctx context.Context, e events.Envelope) (kept bool, _ error) {
 	if f.isFrequentRun(ctx, e.Detail) {
 		return f.history.Put(ctx, e)
@@ -33,7 +33,8 @@ func (f *frequentJobs) Put(ctx context.Context, e events.Envelope) (kept bool, _
 }
 
 // isFrequentRun reports whether d belongs to a run of a frequent job. If the monitoring state cannot be
-// read, it returns false, so the event gets the full retention. Either result is cached for an hour.
+// read, it returns false, so the event gets the full retention. Either result is cached for an hour. An
+// operator's action and a gap belong to no run.
 func (f *frequentJobs) isFrequentRun(ctx context.Context, d events.Detail) bool {
 	if d.DetailType() == events.TypeControlChanged || d.DetailType() == events.TypeGap {
 		return false
@@ -51,7 +52,7 @@ func (f *frequentJobs) isFrequentRun(ctx context.Context, d events.Detail) bool 
 }
 
 // isFrequent reports whether a schedule averages more than one tick in ten minutes during the
-// next week.
+// next week. It returns false for an invalid schedule.
 func isFrequent(spec job.Spec, now time.Time) bool {
 	const week = 7 * 24 * time.Hour
 	s, err := schedule.Parse(spec.Schedule, spec.TimeZone)

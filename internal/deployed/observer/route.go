@@ -75,20 +75,23 @@ func newRouter(getenv func(string) string, app *wiring.App, states alert.Store, 
 	}
 }
 
+// origin returns what identifies this observer in its alert events.
 func (r *router) origin(ctx context.Context) alert.Origin {
 	return alert.Origin{Topic: r.topic, Home: r.topic.Home(ctx), Scope: r.scope}
 }
 
 // queue stores the events for a check's updates. It only logs an error, because SNS messages must
-// follow, and because the next check opens or resolves the incidents that this check missed. It returns
-// the records that open incidents lack; see [check.abandoned].
+// follow, and because the next check opens or resolves the incidents that this check missed.
+//
+// It returns new records, which the caller must store, for the open incidents that have none but
+// still apply; see [check.abandoned]. A nil router does nothing.
 func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (reopened []alert.Record) {
 	if r == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	incidents, loadErr := r.incidents.Load(ctx) // without them, each write needs a second attempt
+	incidents, loadErr := r.incidents.Load(ctx) // continue after an error: each write then needs a second attempt
 	origin := r.origin(ctx)
 	resolved, reopened := c.abandoned(incidents)
 	updates = append(updates, resolved...)
@@ -112,7 +115,7 @@ func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (r
 
 // abandoned handles the open incidents of jobs that have neither a listing nor a record. If the job's
 // trigger still bypasses the lock, it returns a record for the job. Otherwise it returns an update that
-// resolves the incident. Only a full check can tell that a job is not listed.
+// resolves the incident. It returns nothing unless the check is full, because no other check lists all jobs.
 func (c *check) abandoned(incidents map[string]alert.Incident) (resolved []alert.Update, reopened []alert.Record) {
 	if !c.full {
 		return nil, nil
@@ -123,7 +126,7 @@ func (c *check) abandoned(incidents map[string]alert.Incident) (resolved []alert
 	}
 	for lock, incident := range unlisted {
 		_, known := c.known[lock]
-		if known || !incident.Open || c.unread(incident.Record.Name()) {
+		if known || !incident.Open || c.mayHaveMissed(incident.Record.Name()) {
 			continue
 		}
 		if _, bypassed := discovery.Bypassing(c.functions, incident.Record.Name(), lock); bypassed {
@@ -150,7 +153,8 @@ func (c *check) functionOf(r alert.Record) string {
 
 // flush publishes the queued events, oldest first, and deletes idle incidents. It logs any error, but
 // returns only the error of an event that has waited for [stuckAfter]. Even that error is dropped if
-// the observer has never published an event; see [publishedMark].
+// the observer has never published an event; see [publishedMark]. A nil router does nothing, and so
+// does a call while another check is publishing.
 func (r *router) flush(ctx context.Context) error {
 	if r == nil {
 		return nil
@@ -215,9 +219,10 @@ func (f *flush) handleAll(ctx context.Context) error {
 // position in the flush sets its earliest start, which paces the requests.
 //
 // It leaves the incident to the next check if the flush is out of time or the bus keeps failing. It
-// also does so if the tag cannot be read, for up to [tagPatience], unless the read was denied.
+// then returns nil. If the tag cannot be read, it returns that error and publishes nothing, for up to
+// [tagPatience]. After that time, or if the read was denied, it publishes the events without a tag.
 func (f *flush) handle(ctx context.Context, position int, incident alert.Incident) error {
-	startOffset := max(time.Duration(position)*publishInterval, time.Since(f.began))
+	startOffset := max(time.Duration(position)*publishInterval, time.Since(f.began)) // from f.began
 	if startOffset > f.limit || f.busFailures.Load() >= maxRouteFailures {
 		return nil
 	}
@@ -229,7 +234,8 @@ func (f *flush) handle(ctx context.Context, position int, incident alert.Inciden
 	tag, err := f.tagOf(ctx, incident)
 	if err != nil {
 		mayWait := incident.TagFailed == 0 || time.Since(time.UnixMilli(incident.TagFailed)) < tagPatience
-		if !awserr.HasCode(err, accessDenied) && mayWait {
+		denied := awserr.HasCode(err, accessDenied)
+		if !denied && mayWait {
 			saveErr := f.incidents.Change(ctx, incident.Record.Job.Name, incident, withTagFailure)
 			return errors.Join(err, saveErr)
 		}
@@ -248,24 +254,25 @@ func withTagFailure(in alert.Incident) (_ alert.Incident, changed bool) {
 	return in, true
 }
 
-// publish sends an incident's due events, and stores the result of each.
-func (f *flush) publish(ctx context.Context, in alert.Incident, due []alert.Event, tag string) error {
+// publish sends an incident's due events, and stores whether the bus accepted each. It returns the first
+// failure to send, joined with any failure to store.
+func (f *flush) publish(ctx context.Context, incident alert.Incident, due []alert.Event, tag string) error {
 	failures := f.put(ctx, due, tag)
 	putErr := cmp.Or(failures...)
 	countFailure(&f.busFailures, putErr)
-	saveErr := f.incidents.Change(ctx, in.Record.Job.Name, in, func(in alert.Incident) (alert.Incident, bool) {
+	saveErr := f.incidents.Change(ctx, incident.Record.Job.Name, incident, func(stored alert.Incident) (alert.Incident, bool) {
 		for i, e := range due {
 			accepted := failures[i] == nil
-			in = in.Attempted(e, tag, accepted, time.Now())
+			stored = stored.Attempted(e, tag, accepted, time.Now())
 		}
-		return in, true
+		return stored, true
 	})
 	return errors.Join(putErr, saveErr)
 }
 
 // tagOf returns the tag that an incident's first trigger event had, or else reads the tag of its
-// function. After [maxRouteFailures] consecutive failures, it fails without a request. A denied read
-// does not count toward that limit.
+// function. It returns "" if the function is unknown. After [maxRouteFailures] consecutive failures, it
+// fails without a request. A denied read does not count toward that limit.
 func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 	switch {
 	case in.Tag != nil:
@@ -283,7 +290,7 @@ func (f *flush) tagOf(ctx context.Context, in alert.Incident) (string, error) {
 	return tag, err
 }
 
-// countFailure updates a count of consecutive failures with the result of a request.
+// countFailure adds an error to a count of consecutive failures. A nil error resets the count.
 func countFailure(failures *atomic.Int32, err error) {
 	if err == nil {
 		failures.Store(0)
@@ -312,7 +319,8 @@ func (r *router) readTag(ctx context.Context, function string) (string, error) {
 	return "", nil
 }
 
-// put publishes at most ten events with a tag, and returns an error or nil for each.
+// put publishes events with a tag in one request, so the caller must pass at most ten. It returns an
+// error or nil for each event. If the bus accepts any, put sets the [publishedMark].
 func (r *router) put(ctx context.Context, all []alert.Event, tag string) []error {
 	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
 	defer cancel()

@@ -43,7 +43,8 @@ type scheduleState struct {
 }
 
 // readSchedules returns the state of each job's schedule, by lock name. A failed read is only logged:
-// a job that misses ticks still becomes overdue.
+// a job that misses ticks still becomes overdue. The state is unknown after such a failure, and for a
+// job that was deployed as disabled or without a schedule's name.
 func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[string]scheduleState {
 	ctx, cancel := context.WithTimeout(ctx, schedulesTimeout)
 	defer cancel()
@@ -91,7 +92,8 @@ func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, 
 	return scheduleState{read: true, off: history.TriggerDisabled, function: function}, nil
 }
 
-// withDates adds what the check has read about the dates of a stack's schedule.
+// withDates returns the job with OutsideDates and Ends set, if its schedule is outside its start and end
+// dates. Otherwise it returns the job unchanged.
 func (s scheduleState) withDates(j catalog.Job) catalog.Job {
 	if s.outsideDates {
 		j.OutsideDates = true
@@ -100,12 +102,12 @@ func (s scheduleState) withDates(j catalog.Job) catalog.Job {
 	return j
 }
 
-// triggerOff returns the next value of [history.Watched.Trigger] for a job. It is "" if the trigger is
-// on, or if it is off on purpose. A discovered job gets another value only if its trigger was turned
-// off and no operator has closed the incident.
-func triggerOff(p polledJob, stored history.Watched) string {
+// nextTriggerState returns the next value of [history.Watched.Trigger] for a job. A discovered job gets
+// [history.TriggerDisabled] if its trigger was turned off and no operator has closed the incident, and
+// otherwise "". For a job of a stack, see [nextStackTriggerState].
+func nextTriggerState(p polledJob, stored history.Watched) string {
 	if p.job.Origin != catalog.Installation {
-		return stackTriggerOff(p, stored)
+		return nextStackTriggerState(p, stored)
 	}
 	if p.Closure == nil && health.TurnedOff(p.job, stored) {
 		return history.TriggerDisabled
@@ -113,16 +115,20 @@ func triggerOff(p polledJob, stored history.Watched) string {
 	return ""
 }
 
-// stackTriggerOff is [triggerOff] for a job of a stack. It returns [health.TriggerIdle] for a schedule
-// that is off without being a problem, and the stored value if nothing new is known.
-func stackTriggerOff(p polledJob, stored history.Watched) string {
+// nextStackTriggerState returns the next value of [history.Watched.Trigger] for a job of a stack:
+//
+//   - "" if the schedule is on, or if the stack was deployed without it.
+//   - [health.TriggerIdle] if the schedule is off, but that is not a problem.
+//   - [history.TriggerDisabled] or [history.TriggerRemoved] if it was turned off outside a deployment.
+//   - The stored value if the schedule was not read and no newer tick has completed.
+func nextStackTriggerState(p polledJob, stored history.Watched) string {
 	staysClosed := p.schedule.off != "" && stored.Trigger == health.TriggerIdle
 	switch {
 	case p.job.Disabled: // the stack was deployed that way
 		return ""
-	case p.Closure != nil, staysClosed:
+	case p.Closure != nil, staysClosed: // an operator has closed the incident
 		return health.TriggerIdle
-	case health.AwaitsLastTick(p.job, p.Lock, stored, p.at):
+	case health.AwaitsLastTick(p.job, p.Lock, stored, p.at): // it has ended, but its last tick is still monitored
 		return ""
 	case p.job.OutsideDates:
 		return health.TriggerIdle
@@ -135,8 +141,9 @@ func stackTriggerOff(p polledJob, stored history.Watched) string {
 	}
 }
 
-// watch returns a job's monitoring state. In a full check, it updates that state first, and sets the
-// job's Closure.
+// watch returns a job's monitoring state. A full check first stores the job's current schedule, trigger
+// state and frequency in it. That check also sets p.Closure if an operator has just closed the incident
+// of the job's trigger.
 func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.Watched, error) {
 	name := p.job.Spec.Name
 	if !c.full {
@@ -154,19 +161,20 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 	return o.History.UpdateWatched(ctx, name, func(stored history.Watched) history.Watched {
 		// The trigger went off just now, unless an earlier check has recorded that.
 		offSince := p.at
-		if stored.Rhythm == overdue.Disabled {
+		alreadyOff := stored.Rhythm == overdue.Disabled
+		if alreadyOff {
 			offSince = stored.Changed
 		}
-		p.Closure = newClosure(closure, c.known[name], offSince)
+		p.Closure = closureIfNew(closure, c.known[name], offSince)
 		j := p.job
-		off := triggerOff(*p, stored)
-		j.Disabled = j.Disabled || off != ""
+		triggerState := nextTriggerState(*p, stored) // "" unless the trigger is off
+		j.Disabled = j.Disabled || triggerState != ""
 		// A schedule that has ended counts as enabled while its last ticks can still become overdue.
 		if p.Closure == nil && health.AwaitsLastTick(j, p.Lock, stored, p.at) {
 			j.Disabled = false
 		}
 		w := health.Watched(j, stored, p.Lock, p.at)
-		w.Trigger = off
+		w.Trigger = triggerState
 		w.Frequent = isFrequent(j.Spec, p.at)
 		return w
 	})
@@ -181,11 +189,11 @@ func (o *Observer) triggerClosure(ctx context.Context, lock string) (*health.Clo
 	return nil, err
 }
 
-// newClosure returns the closure if it is new, and otherwise nil. It is not new if the record has
+// closureIfNew returns the closure if it is new, and otherwise nil. It is not new if the record has
 // already applied it, or if it belongs to an earlier period in which the trigger was off. It may
 // precede offSince by two checks, because an operator can close the incident before a check finds the
 // trigger off.
-func newClosure(closure *health.Closure, record alert.Record, offSince time.Time) *health.Closure {
+func closureIfNew(closure *health.Closure, record alert.Record, offSince time.Time) *health.Closure {
 	if closure == nil {
 		return nil
 	}

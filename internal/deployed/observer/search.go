@@ -34,8 +34,9 @@ func (d *installationJobs) continueDiscovery(ctx context.Context) (discovery.Res
 	if positionErr != nil {
 		err = errors.Join(err, fmt.Errorf("update the position of discovery: %w", positionErr))
 	}
-	if i := slices.IndexFunc(found.Functions, func(f *discovery.Function) bool { return f.Partial }); i >= 0 {
-		d.app.Logger.LogAttrs(ctx, slog.LevelWarn, "not all schedules read", slog.String("function", found.Functions[i].Name), slog.Int("functions", found.Pending))
+	firstPartial := slices.IndexFunc(found.Functions, func(f *discovery.Function) bool { return f.Partial })
+	if firstPartial >= 0 {
+		d.app.Logger.LogAttrs(ctx, slog.LevelWarn, "not all schedules read", slog.String("function", found.Functions[firstPartial].Name), slog.Int("functions", found.Pending))
 	}
 	if found.Behind != "" {
 		// The missing summary raises the alarm. An error would make Lambda repeat the search.
@@ -55,7 +56,8 @@ func (d *installationJobs) search(ctx context.Context, q discovery.Query, from d
 }
 
 // find looks for the job of an event, in case the job was deployed after the last discovery. It
-// searches only if the job's lock has an unfinished tick, so other jobs' events cause no search.
+// finds a job only if its lock is named after a function and has an unfinished tick, so other jobs'
+// events cause no search. It finds nothing in an observer that cannot continue jobs.
 //
 // One instance at a time searches, and it stores all new long jobs. Meanwhile, find does not find
 // the job in other instances. The next check of unfinished ticks then continues the job.
@@ -66,7 +68,7 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 	if !d.continues || tickCompleted {
 		return catalog.Job{}, false, nil
 	}
-	// The next poll reports a lock that cannot be read, and continues its job.
+	// An unreadable lock counts as having no unfinished tick. The next poll reports it, and continues its job.
 	lock, _ := control.New(d.app.Locks).Look(ctx, name)
 	namedAfterFunction := strings.Contains(name, ":function:")
 	if lock.Chain == nil || !namedAfterFunction {
@@ -84,17 +86,18 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 
 // searchFor stores the new long jobs, and returns the job of the named lock. It finds nothing if
 // another instance has the turn, or if it has searched for that lock in vain within [overdue.Every].
+// It can return a job together with an error, if another part of the search failed.
 func (d *installationJobs) searchFor(ctx context.Context, lock string, stored map[string]catalog.Job) (_ catalog.Job, found bool, _ error) {
 	value, _ := d.searched.Load(lock)
-	lastSearch, _ := value.(time.Time)
-	began := time.Now().Round(0)
+	lastSearch, _ := value.(time.Time) // zero if there was none
+	began := time.Now().Round(0)       // the monotonic clock may stop while Lambda freezes the process
 	if began.Sub(lastSearch) < overdue.Every {
 		return catalog.Job{}, false, nil
 	}
 	turnKey := d.key + "#search"
 	turnEnd := began.Add(discoveryTimeout)
 	taken, err := d.items.TakeTurn(ctx, turnKey, "value", began, turnEnd)
-	if !taken {
+	if !taken { // err is nil if another instance has the turn
 		return catalog.Job{}, false, err
 	}
 	added, err := d.addNew(ctx, stored, discovery.FunctionName(lock))
@@ -128,6 +131,6 @@ func (d *installationJobs) addNew(ctx context.Context, stored map[string]catalog
 		_, exists := stored[j.Spec.Name]
 		return exists || !isLong(j)
 	})
-	saveErr := d.change(ctx, added, d.save)
+	saveErr := d.writeAll(ctx, added, d.save)
 	return added, errors.Join(searchErr, saveErr)
 }

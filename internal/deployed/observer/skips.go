@@ -9,7 +9,8 @@ import (
 )
 
 // skippedEarlierToday reports whether earlier ticks of the same UTC day skipped all of a run's skipped
-// keys. Per-job alarms have no stored state, so this limits them to one report of a key each day.
+// keys. Per-job alarms have no stored state, so this limits them to one report of a key each day. It
+// returns false if the lock cannot be read, so that the keys are reported.
 func (o *Observer) skippedEarlierToday(ctx context.Context, r events.RunEnded) bool {
 	lock, err := o.controls.Look(ctx, r.Job)
 	if err != nil {

@@ -109,7 +109,8 @@ func (s *stackJobs) Long(ctx context.Context) (jobs map[string]catalog.Job, err 
 }
 
 // readManifest returns the jobs that this observer continues. Their deployment time is the latest
-// change of the manifest.
+// change of the manifest. A missing manifest means no jobs, unless an earlier read is cached. It is then
+// an error, so that the cached jobs stay in use.
 func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -13,7 +13,7 @@ const probeTimeout = 10 * time.Second
 
 // probeTable tests the lock table after an error of the installation's observer, by writing and reading
 // an item. If that fails, it logs the line that raises the table's alarm. The first error alone proves
-// nothing, because DynamoDB can throttle a single job's key.
+// nothing, because DynamoDB can throttle a single job's key. A stack's observer does not probe.
 func (o *Observer) probeTable(ctx context.Context) {
 	jobs, installed := o.Jobs.(*installationJobs)
 	if !installed {
