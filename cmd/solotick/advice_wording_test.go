@@ -71,6 +71,19 @@ func TestCloseWarnsOfRetryThatLockItemDoesNotShow(t *testing.T) {
 	})
 }
 
+func TestCloseExpectsNoRetryOfManualRun(t *testing.T) {
+	for _, ticks := range []string{"03:00", "02:30..03:00"} {
+		simulate(t, func(s *simulation.Installation) {
+			f := failTicks(s, &simulation.Function{}, 1)
+			s.Pass(30 * time.Minute)
+			f.Fails = true
+			s.Want(exitFailed, "run export --tick 03:00")
+			s.Pass(time.Minute) // the history now has that run
+			s.Want(exitOK, closeExport+ticks+" --yes", "No run will do that work")
+		})
+	}
+}
+
 func TestCloseWarnsOfRunningAttempt(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		f := failOnce(s)

@@ -142,9 +142,10 @@ func (r Report) RunningTick(c Closure) (_ time.Time, found bool) {
 
 // RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. Runs do not read
 // closures, so only a skip or a later completion makes the lock reject that tick.
+// Call it after [Report.WithRuns] for the last run's tick, because only the history shows a manual run.
 func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
 	var newest time.Time
-	if run := r.retriedRun(r.at); run != nil && c.names(run.Tick) {
+	if run := r.retriedRun(r.at); run != nil && c.names(run.Tick) && !r.onlyManual(run) {
 		newest = run.Tick
 	}
 	lastMinute := c.Last.Truncate(time.Minute)

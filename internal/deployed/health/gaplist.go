@@ -53,6 +53,11 @@ func (l *ledger) recordGap(lock control.State, now time.Time) {
 	l.Gaps = append(l.Gaps, stored)
 }
 
+// hasCopy reports whether the ledger has a copy of a gap, or of a part of it.
+func (l *ledger) hasCopy(g control.Gap) bool {
+	return slices.ContainsFunc(l.Gaps, func(stored storedGap) bool { return stored.overlaps(g) })
+}
+
 // coverGaps removes from the ledger's gaps the time that a rerun of the interval (since, tick] has covered.
 // Like the lock item's gap, a copy shrinks only from its start, so a rerun of its middle changes nothing.
 func (l *ledger) coverGaps(since, tick time.Time) {
@@ -94,8 +99,7 @@ func (r Report) gapEntries() (entries []Entry) {
 // listedAsMissed reports whether a gap needs no entry, because the ledger tracks its ticks individually: it has
 // a missed or rerun tick in the gap, and no copy of the gap itself.
 func (r Report) listedAsMissed(g control.Gap) bool {
-	copied := slices.ContainsFunc(r.ledger.Gaps, func(s storedGap) bool { return s.overlaps(g) })
-	if !r.TracksMissed() || copied {
+	if !r.TracksMissed() || r.ledger.hasCopy(g) {
 		return false
 	}
 	hasMissed := slices.ContainsFunc(r.missed, func(m missedTick) bool { return inGap(g, m.due) })

@@ -120,8 +120,8 @@ func (r Report) lacksCopy(e Entry) bool {
 	case KindGap:
 		gap, found := gapOf(r.Lock)
 		onLock := found && e.Last.Equal(gap.To)
-		copied := slices.ContainsFunc(r.ledger.Gaps, func(stored storedGap) bool { return stored.overlaps(gap) })
-		keptAsTicks := r.TracksMissed() && gap.To.Before(r.Lock.Tick) // see [ledger.recordGap]
+		copied := r.ledger.hasCopy(gap)
+		keptAsTicks := r.TracksMissed() // see [Evidence.Apply]
 		recent := r.at.Sub(gap.To) < MissedRetention
 		return onLock && !copied && !keptAsTicks && recent
 	default:

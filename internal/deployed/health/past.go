@@ -18,6 +18,8 @@ type pastRuns struct {
 	skipped []events.SkippedItem
 	// completed is the tick if a run completed it, and at is when the latest such run ended.
 	completed, at time.Time
+	manualRequest string    // the request ID of the latest manual run
+	lastDelivery  time.Time // when the latest other run ended
 }
 
 // WithRuns adds the unfinished work that the history of one tick shows. The lock item keeps only the
@@ -28,6 +30,11 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 		completed := run.Outcome == string(singleton.Completed)
 		if completed && run.Forced { // a rerun replaces what earlier runs left
 			r.past = pastRuns{}
+		}
+		if run.TickSource == events.KindManual {
+			r.past.manualRequest = run.RequestID
+		} else {
+			r.past.lastDelivery = run.At
 		}
 		if ignored, found := ignoredIn(run); found {
 			r.past.ignored = &ignored

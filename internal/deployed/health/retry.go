@@ -47,6 +47,14 @@ func (r Report) retriedRun(now time.Time) *control.Record {
 	return nil
 }
 
+// onlyManual reports whether the history shows that a run was manual, and that no delivery of its tick can still
+// be retried. Lambda does not retry a manual run, because it is synchronous.
+func (r Report) onlyManual(run *control.Record) bool {
+	manual := run.RequestID != "" && run.RequestID == r.past.manualRequest
+	deliveryEnded := r.at.Sub(r.past.lastDelivery) >= retryDelay && !run.Tick.After(r.outOfTime())
+	return manual && deliveryEnded
+}
+
 // followsDone reports whether a tick is the first that was due after the last completed tick or pause. A tick
 // can be later than its due time, so it counts as the first until the second due time arrives.
 func (r Report) followsDone(tick time.Time) bool {

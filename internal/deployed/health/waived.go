@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events/history"
@@ -46,6 +47,31 @@ func (l *ledger) timesInGap(gap control.Gap, lock control.State) (_ *timetable, 
 	}
 	tick := LastRun(lock).Tick
 	return l.times.from(tick), inGap(gap, tick) && l.times.aligned(gap.From, tick)
+}
+
+// restoreSkipped adds the other due times of a passed gap, if the ledger has a rerun in it but no missed tick.
+// Observers of earlier releases record reruns but not skips, and the rerun hides the gap's own entry; see
+// [Report.listedAsMissed].
+func (l *ledger) restoreSkipped(lock control.State, watched history.Watched, now time.Time) {
+	gap, found := gapOf(lock)
+	passed := found && gap.To.Before(lock.Tick)
+	if !passed || !hasStart(gap.From) || l.times.fingerprint != watched.Rhythm {
+		return
+	}
+	i := slices.IndexFunc(l.Completed, func(ms int64) bool { return inGap(gap, fromMilli(ms)) })
+	hasMissed := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return inGap(gap, m.due) })
+	if i < 0 || hasMissed || l.hasCopy(gap) {
+		return
+	}
+	rerun := fromMilli(l.Completed[i])
+	phaseKnown := l.times.every == 0 || l.times.aligned(gap.From, rerun)
+	if !phaseKnown {
+		return
+	}
+	after := latest(gap.From.Add(l.times.early()), trackedSince(watched), now.Add(-MissedRetention))
+	gap.To = gap.To.Add(l.times.early()) // the last skipped tick can precede its due time
+	l.add(l.times.from(rerun).between(after, gap.To))
+	l.waive(gap, now)
 }
 
 // waive marks the recorded ticks of a skipped period, and starts their retention.

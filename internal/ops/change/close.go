@@ -49,6 +49,9 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	}
 	closure := r.NewClosure(first, last)
 	ticks = e.describeTicks(closure.First, closure.Last)
+	if tick := health.LastRun(r.Lock).Tick; !tick.IsZero() {
+		r = c.WithRunsOf(ctx, e.Job, r, tick)
+	}
 	effect := fmt.Sprintf("%s will no longer list the unfinished work of %s. %s", name, ticks, e.remainingRuns(r, closure))
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
