@@ -82,11 +82,11 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	j.Deployed = Deployed(j, watched)
 	j, off, turnedOff := offState(j, lock, watched, now)
 	// Advance Since past the latest pause or schedule change, so that earlier ticks are not overdue.
-	monitored := watched.Rhythm != ""
+	monitored := watched.Rhythm != "" // an observer has stored the schedule's fingerprint
 	if monitored {
 		watched = Watched(j, watched, lock, now) // the observer may not have seen the latest change yet
 	} else if pause := lock.Paused; pause != nil && pause.Until.After(watched.Since) {
-		watched.Since = pause.Until
+		watched.Since = pause.Until // without an observer, only the lock item shows when a pause ends
 	}
 	r := Report{
 		Lock:        lock,
@@ -115,7 +115,9 @@ func Assess(j Job, lock control.State, watched history.Watched, delivered, now t
 	return r.withProblems().withUnproven(now).withObstacle(watched)
 }
 
-// withProblems sets Failure, Overdue, Cause and Undelivered, for a job that is not paused.
+// withProblems sets Failure, Overdue, Cause and Undelivered, for a job that is not paused. A problem with the
+// job's settings takes precedence in Failure and Cause. Undelivered stays zero unless the observer could start
+// that tick.
 func (r Report) withProblems() Report {
 	j, lock := r.job, r.Lock
 	r.Failure = j.Problem
@@ -123,7 +125,7 @@ func (r Report) withProblems() Report {
 		r.Failure = cmp.Or(r.Failure, failure(j, lock, r.at))
 	}
 	if !r.Disabled && j.Spec.After == "" {
-		r.Overdue, r.Undelivered = missed(j, r.Done, r.watched, r.delivered, r.at)
+		r.Overdue, r.Undelivered = overdueBySchedule(j, r.Done, r.watched, r.delivered, r.at)
 	}
 	observerCannotStart := j.Spec.FinishWithin == 0 || lock.Rests || j.Problem != ""
 	alreadyQueued := !r.Undelivered.After(lock.Pending)
@@ -141,13 +143,14 @@ func (r Report) withProblems() Report {
 		}
 	}
 	if !r.Overdue.IsZero() {
-		r.Cause = cmp.Or(j.Problem, cause(r, r.at))
+		r.Cause = cmp.Or(j.Problem, overdueCause(r, r.at))
 	}
 	return r
 }
 
 // failureSkipped reports whether an operator has skipped the tick of the job's last run, after that run.
-// A rerun that fails after the skip is a new failure.
+// A rerun that fails after the skip is a new failure. If the time of the skip is unknown, the skip counts as
+// later. The result is false while the job is running, is paused or has an unfinished tick.
 func (r Report) failureSkipped() bool {
 	lock, lastRun := r.Lock, r.Lock.Prev
 	skipped, found := skippedPeriod(lock)
@@ -169,16 +172,17 @@ func firstAttempted(j Job, lock control.State) time.Time {
 	mayBeReplaced := tick.After(firstAttempt) && !lock.OverdueAt().IsZero()
 	if watch, err := j.Entry().Watch(); err == nil && mayBeReplaced {
 		original := watch.Schedule.From(tick).Last(firstAttempt)
-		if original.After(lock.Tick) {
+		if original.After(lock.Tick) { // it is not completed
 			return original
 		}
 	}
 	return tick
 }
 
-// missed returns the tick that makes the job overdue according to its schedule, and the newest
-// uncompleted tick that should have arrived. Each is zero if there is none.
-func missed(j Job, done time.Time, watched history.Watched, delivered, now time.Time) (late, undelivered time.Time) {
+// overdueBySchedule returns the tick that makes the job overdue according to its schedule, and the newest
+// uncompleted tick that should have arrived. Each is zero if there is none. A tick after the schedule's end
+// date is never late. A job without a schedule is late one ExpectedInterval after done, its last completion.
+func overdueBySchedule(j Job, done time.Time, watched history.Watched, delivered, now time.Time) (late, undelivered time.Time) {
 	watch, err := j.Entry().Watch()
 	if err != nil { // without a schedule, only the expected interval is known
 		every := j.Spec.ExpectedInterval
@@ -195,7 +199,7 @@ func missed(j Job, done time.Time, watched history.Watched, delivered, now time.
 		watch.Delivered = delivered
 	}
 	awaited := watch.Awaited()
-	withinDates := untilEnd(j, awaited).Equal(awaited)
+	withinDates := untilEnd(j, awaited).Equal(awaited) // the tick is not after the end date
 	if watch.Overdue(now) && withinDates {
 		late = awaited
 	}

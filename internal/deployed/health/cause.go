@@ -32,16 +32,18 @@ func failure(j Job, lock control.State, now time.Time) string {
 	case j.Spec.FinishWithin > 0: // the observer does not retry a forced rerun or a run without a tick
 		return ""
 	case Expired(lock, now.Add(-heartbeatGrace)):
-		return crashed(lock)
+		return crashText(lock)
 	}
 	return failedRun(lock.Prev)
 }
 
-func crashed(lock control.State) string {
+// crashText describes a run whose holder has stopped sending heartbeats.
+func crashText(lock control.State) string {
 	return "a run crashed or timed out; its last heartbeat was at " + formatTime(lock.Renewed)
 }
 
-// failedRun describes a run that failed, or returns "".
+// failedRun describes a run that crashed or ended with an error. It returns "" for nil and for any other run.
+// The run must not be in progress, because a record without an end counts as a crash.
 func failedRun(r *control.Record) string {
 	switch {
 	case r == nil:
@@ -49,13 +51,14 @@ func failedRun(r *control.Record) string {
 	case r.Ended.IsZero():
 		return fmt.Sprintf("the run that started at %s crashed or timed out", formatTime(r.Started))
 	case singleton.Outcome(r.Outcome).Err():
-		return fmt.Sprintf("the run that started at %s ended with outcome %s: %s", formatTime(r.Started), r.Outcome, errtext.Plain(excerpt(r.Err)))
+		return fmt.Sprintf("the run that started at %s ended with outcome %s: %s", formatTime(r.Started), r.Outcome, errtext.Plain(markTruncated(r.Err)))
 	}
 	return ""
 }
 
-// problem describes why a unit of an unfinished tick makes no progress, or returns "". The full form is
-// "partition 2: 3 attempts made no progress: LAST FAILURE; LOOP STATE".
+// problem describes why a unit of an unfinished tick makes no progress. The full form is
+// "partition 2: 3 attempts made no progress: LAST FAILURE; LOOP STATE". It returns "" if the unit is neither
+// failing nor stuck, or if it has had at most one attempt and records no failure.
 func (u Unit) problem(now time.Time) string {
 	if !u.Failing && !u.Stuck(now) {
 		return ""
@@ -83,10 +86,10 @@ func lastFailure(lock control.State, now time.Time) string {
 	holderDied := Holder(lock, now) == phase.Dead
 	switch {
 	case holderDied && lock.Run != nil && !lock.Run.Tick.After(lock.Tick):
-		return "" // the holder died during other work, and no attempt has taken over
+		return "" // the holder died in a completed tick or without a tick, so its run was not an attempt
 	case holderDied:
-		return crashed(lock)
-	case lock.Prev != nil && lock.Prev.Tick.After(lock.Tick):
+		return crashText(lock)
+	case lock.Prev != nil && lock.Prev.Tick.After(lock.Tick): // the previous run's tick is not completed
 		return failedRun(lock.Prev)
 	}
 	return ""
@@ -100,8 +103,8 @@ func (u Unit) endedAttempts() int {
 	return u.Attempts
 }
 
-// cause says why the tick r.Overdue is not completed, from the state of the lock. It never returns "".
-func cause(r Report, now time.Time) string {
+// overdueCause says why the tick r.Overdue is not completed, from the state of the lock. It never returns "".
+func overdueCause(r Report, now time.Time) string {
 	lock := r.Lock
 	last := LastRun(lock)
 	holder := Holder(lock, now)
@@ -110,14 +113,14 @@ func cause(r Report, now time.Time) string {
 	switch {
 	case lock.Rests: // runs are prevented although the job has no valid pause
 		return invalidPause
-	case len(lock.Faults) > 0:
+	case len(lock.Faults) > 0: // the lock item is invalid
 		return lock.Faults[0]
 	case lock.Chain != nil:
 		return unfinishedCause(r, now)
 	case idleSinceDue, diedBeforeDue:
 		return "no run has started since it was due: the tick was never delivered, or the function cannot start or cannot acquire its lock"
 	case holder == phase.Dead:
-		return crashed(lock)
+		return crashText(lock)
 	case holder != phase.Free && r.Failure != "": // the holder is a later run, which may fail too
 		return r.Failure
 	case holder != phase.Free:
@@ -167,11 +170,13 @@ func unfinishedCause(r Report, now time.Time) string {
 }
 
 // Neglected reports whether the observer should have continued the unfinished tick by now. That is so if
-// every awaited unit has been ready for longer than observerLag.
+// every unfinished partition has been ready for longer than observerLag. If no partition is unfinished, the
+// job's own lock decides instead, so the loop always has a unit. A job without an unfinished tick is never
+// ready, and so is not neglected.
 func (r Report) Neglected(now time.Time) bool {
-	for _, u := range awaited(r.Lock, now) {
+	for _, u := range awaitedUnits(r.Lock, now) {
 		lastActive := latest(LastRun(u.State).Ended, u.State.Renewed, LastRun(r.Lock).Ended)
-		readySince := later(lastActive, u.next)
+		readySince := latest(lastActive, u.nextAttempt)
 		if u.Phase != phase.Ready || now.Sub(readySince) <= observerLag {
 			return false
 		}
@@ -179,9 +184,9 @@ func (r Report) Neglected(now time.Time) bool {
 	return true
 }
 
-// excerpt appends "..." to an error that the lock item may have truncated without a mark. Such an error
-// has about 120 bytes, or slightly fewer if the limit fell inside a character.
-func excerpt(text string) string {
+// markTruncated appends "..." to an error that the lock item may have truncated without a mark. Such an error
+// has about 120 bytes, or slightly fewer if the limit fell inside a character. Other text is returned unchanged.
+func markTruncated(text string) string {
 	const storedBytes = 120
 	reachesLimit := len(text) > storedBytes-utf8.UTFMax
 	marked := strings.Contains(text, "…") // only earlier releases omit the mark

@@ -14,28 +14,31 @@ import (
 // CheckQueries returns the history that [Report.Checked] needs to explain newly missed ticks. It returns nil
 // if the ledger already has every missed tick. Call [Report.WithLedger] first.
 func (r Report) CheckQueries() []history.Query {
-	ticks := r.unrecorded(&r.ledger)
+	ticks := r.unrecordedTicks(&r.ledger)
 	if len(ticks) == 0 {
 		return nil
 	}
-	from := ticks[0].due.Add(-time.Minute)
+	from := ticks[0].due.Add(-time.Minute) // a tick can precede its due time by up to a minute
 	rescheduledSinceDone := r.watched.Changed.After(r.Done)
 	if r.Disabled || rescheduledSinceDone { // earlier ticks can have failed under another schedule
-		from = later(r.Done, r.at.Add(-MissedRetention))
+		from = latest(r.Done, r.at.Add(-MissedRetention))
 	}
-	return intervalQueries(from, time.Time{}, r.Done.IsZero())
+	var noEnd time.Time
+	noCompletedTick := r.Done.IsZero()
+	return intervalQueries(from, noEnd, noCompletedTick)
 }
 
-// unrecorded returns the missed ticks that a check must add to the ledger: uncompleted ticks that are too
+// unrecordedTicks returns the missed ticks that a check must add to the ledger: uncompleted ticks that are too
 // old for a retry, and newer than all recorded ticks. They come from the schedule and from the last failed run.
-func (r Report) unrecorded(l *ledger) tickList {
+// It returns nil if the observer does not track the job's missed ticks.
+func (r Report) unrecordedTicks(l *ledger) tickList {
 	if !r.TracksMissed() {
 		return nil
 	}
-	ticks := r.outstanding(l.times)
+	ticks := r.outstandingTicks(l.times)
 	if failed, found := r.failedTick(l.times); found {
-		unlisted := ticks.find(r.failingRun().Tick) < 0
-		tooOldForRetry := !failed.due.After(r.outOfTime())
+		unlisted := ticks.indexCoveredBy(r.lastEndedRun().Tick) < 0
+		tooOldForRetry := !failed.due.After(r.retryCutoff())
 		if unlisted && tooOldForRetry {
 			ticks = ticks.with(failed)
 		}
@@ -44,7 +47,7 @@ func (r Report) unrecorded(l *ledger) tickList {
 		return ticks
 	}
 	newestRecorded := l.ticks[len(l.ticks)-1].due
-	alreadyRecorded := func(m missedTick) bool { return !m.due.After(newestRecorded.Add(m.times.early())) }
+	alreadyRecorded := func(m missedTick) bool { return !m.due.After(newestRecorded.Add(m.times.earlyMargin())) }
 	return slices.DeleteFunc(ticks, alreadyRecorded)
 }
 
@@ -55,13 +58,13 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 		stored.Record = withRule(stored.Record, r.job.HasRule())
 	}
 	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
-	l.settle(r.Lock, r.watched, r.Done, r.at)
-	if ticks := r.unrecorded(&l); len(ticks) > 0 {
+	l.applyLock(r.Lock, r.watched, r.Done, r.at)
+	if ticks := r.unrecordedTicks(&l); len(ticks) > 0 {
 		// A tick that is not on the schedule counts only if the history shows that a trigger delivered it.
 		offSchedule := func(m missedTick) bool { return m.times.fingerprint == "" }
 		ticks = slices.DeleteFunc(ticks, offSchedule)
 		forgetGuessedPauses(ticks)
-		span := interval{since: r.Done, end: r.outOfTime(), times: l.times, watched: r.watched, now: r.at}
+		span := interval{since: r.Done, end: r.retryCutoff(), times: l.times, watched: r.watched, now: r.at}
 		l.add(span.explain(ticks, Records{Lock: r.Lock, History: entries}))
 	}
 	// Confirm that the schedule applied to the recorded ticks, so that a later change does not discard them.
@@ -82,33 +85,36 @@ func forgetGuessedPauses(ticks tickList) {
 	}
 }
 
-// withRule returns a stored record that says whether the job's trigger is an EventBridge rule.
+// withRule returns the encoded ledger with its Rule field set, which says whether the job's trigger is an
+// EventBridge rule.
 func withRule(record string, rule bool) string {
 	l := decodeLedger(record)
 	l.Rule = &rule
 	return marshal(l)
 }
 
-// settle applies the skip and the completions that the lock item shows, because their events may not have
-// arrived yet. The argument done is the last completed tick.
+// applyLock updates the ledger from the lock item, because events may not have arrived yet. It records the ticks
+// that an operator has skipped, removes the completed ticks, and marks the ticks before done as passed. The
+// argument done is the last completed tick.
 //
-// It reports whether a run that ended in the last minute has left recorded ticks behind. Events that
-// explain those ticks may still be in flight.
-func (l *ledger) settle(lock control.State, watched history.Watched, done, now time.Time) (awaitsEvent bool) {
+// It returns true if it has marked a tick as passed, and the last run ended less than a minute ago. Events
+// that explain that tick may still be in flight.
+func (l *ledger) applyLock(lock control.State, watched history.Watched, done, now time.Time) (awaitsEvent bool) {
 	if skipped, found := skippedPeriod(lock); found {
 		l.add(l.dueInGap(skipped, lock, watched))
 		l.waive(skipped, now)
 	}
 	// Remove the ticks that have completed after they were recorded as missed.
-	if i := l.ticks.find(done); i >= 0 && l.ticks[i].passed.IsZero() {
+	if i := l.ticks.indexCoveredBy(done); i >= 0 && l.ticks[i].passed.IsZero() {
 		l.ticks = l.ticks.withoutDelivered(done)
 	}
-	if run := lock.Prev; run != nil && rerunCompleted(lock, run.Tick, time.Time{}) {
+	var anyStart time.Time
+	if run := lock.Prev; run != nil && rerunCompleted(lock, run.Tick, anyStart) { // the last run has completed
 		l.ticks = l.ticks.withoutDelivered(run.Tick)
 	}
 	newlyPassed := func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) }
 	passesTicks := slices.ContainsFunc(l.ticks, newlyPassed)
-	l.pass(done, now)
+	l.markPassed(done, now)
 	justEnded := lock.Prev != nil && now.Sub(lock.Prev.Ended) < time.Minute
 	return passesTicks && justEnded
 }

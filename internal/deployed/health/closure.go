@@ -38,18 +38,18 @@ func (all Closures) Trigger() (_ Closure, found bool) {
 	return Closure{}, false
 }
 
-// Of returns the newest closure that names a tick.
+// Of returns the newest closure that includes a tick.
 func (all Closures) Of(tick time.Time) (_ Closure, found bool) {
 	for _, c := range slices.Backward(all) {
-		if c.names(tick) {
+		if c.includes(tick) {
 			return c, true
 		}
 	}
 	return Closure{}, false
 }
 
-// names reports whether a tick is in the closed range. A closure of a trigger names no tick.
-func (c Closure) names(tick time.Time) bool {
+// includes reports whether a tick is in the closed range. A closure of a trigger includes no tick.
+func (c Closure) includes(tick time.Time) bool {
 	start := c.First.Truncate(time.Minute)
 	return !c.Trigger && !tick.Before(start) && !tick.After(c.end())
 }
@@ -64,27 +64,31 @@ func (c Closure) end() time.Time {
 	return c.At
 }
 
-// hide reports whether one closure names all ticks of an entry, and is newer than its evidence. Missed
+// hide reports whether one closure includes all ticks of an entry, and is newer than its evidence. Missed
 // ticks are closed individually, before they form entries.
 func (all Closures) hide(e Entry) bool {
 	return slices.ContainsFunc(all, func(c Closure) bool { return c.hides(e) })
 }
 
-// hides reports whether the closure names both ends of an entry, and is not older than its evidence.
+// hides reports whether the closure includes both ends of an entry, and is not older than its evidence. The
+// start also counts as included if the closure's Since is no later than the entry's, to within a second.
 func (c Closure) hides(e Entry) bool {
 	includesSince := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
-	includesStart := includesSince || c.names(e.First)
+	includesStart := includesSince || c.includes(e.First)
 	evidenceIsNewer := e.At.After(c.At)
-	return includesStart && c.names(e.Last) && !evidenceIsNewer
+	return includesStart && c.includes(e.Last) && !evidenceIsNewer
 }
 
 // WithClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
 // Call it after [Report.WithLedger].
+//
+// It sets Closed to the last closure that it applied, if the job is then neither failing nor overdue.
 func (r Report) WithClosures(all Closures) Report {
 	r.Closures = all
 	var lastApplied *Closure
+	// A closure cannot end a failure that comes from the settings, an unfinished tick or an invalid pause.
 	failsByRun := r.Failure != "" && r.job.Problem == "" && r.Lock.Chain == nil && !r.Lock.Rests
-	run := r.failingRun()
+	run := r.lastEndedRun()
 	if failsByRun && r.closable(run.Tick) {
 		c, found := all.Of(run.Tick)
 		startedAfterClosure := run.Started.After(c.At) // that is a new failure
@@ -107,8 +111,9 @@ func (r Report) WithClosures(all Closures) Report {
 	return r.withRanges()
 }
 
-// closable reports whether a closure can end the problem of a tick. A job that catches up would still
-// process a tick that is not completed.
+// closable reports whether a closure can end the problem of a tick. It is false for a zero tick and for a job
+// without ticks. It is also false for an uncompleted tick of a job that catches up, because the next run would
+// still process that tick.
 func (r Report) closable(tick time.Time) bool {
 	nextRunCovers := r.job.CatchesUp() && tick.After(r.Lock.Tick)
 	return !tick.IsZero() && !r.job.Tickless && !nextRunCovers
@@ -120,9 +125,9 @@ func (r Report) closable(tick time.Time) bool {
 func (r Report) NewClosure(first, last time.Time) Closure {
 	c := Closure{First: first, Last: last, At: r.at}
 	// A tick can be closed if it is the first of the range, completed, too old for a retry, or listed.
-	newestClosable := latest(first, r.Done, r.outOfTime())
+	newestClosable := latest(first, r.Done, r.retryCutoff())
 	for _, e := range r.Unfinished().All() {
-		newestClosable = later(newestClosable, e.Last)
+		newestClosable = latest(newestClosable, e.Last)
 		startsEarlier := !e.Since.IsZero() && (c.Since.IsZero() || e.Since.Before(c.Since))
 		if startsEarlier && c.hides(e) {
 			c.Since = e.Since
@@ -134,22 +139,25 @@ func (r Report) NewClosure(first, last time.Time) Closure {
 	return c
 }
 
-// RunningTick returns the tick of the run in progress, if a closure names it. A closure does not stop that run.
+// RunningTick returns the tick of the run in progress, if a closure includes it. A closure does not stop that run.
 func (r Report) RunningTick(c Closure) (_ time.Time, found bool) {
 	tick := LastRun(r.Lock).Tick
-	return tick, Holder(r.Lock, r.at) == phase.Live && c.names(tick)
+	return tick, Holder(r.Lock, r.at) == phase.Live && c.includes(tick)
 }
 
-// RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. Runs do not read
-// closures, so only a skip or a later completion makes the lock reject that tick.
+// RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. That is the tick of
+// a recent run that was not manual, or the end of the closed range if its last tick is recent and newer.
+// It reports false if there is no such tick after the last completed tick.
+//
+// Runs do not read closures, so only a skip or a later completion makes the lock reject that tick.
 // Call it after [Report.WithRuns] for the last run's tick, because only the history shows a manual run.
 func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
 	var newest time.Time
-	if run := r.retriedRun(r.at); run != nil && c.names(run.Tick) && !r.onlyManual(run) {
+	if run := r.retriedRun(r.at); run != nil && c.includes(run.Tick) && !r.onlyManual(run) {
 		newest = run.Tick
 	}
 	lastMinute := c.Last.Truncate(time.Minute)
-	lastMayArrive := lastMinute.After(r.Lock.Tick) && c.Last.After(r.outOfTime())
+	lastMayArrive := lastMinute.After(r.Lock.Tick) && c.Last.After(r.retryCutoff())
 	if lastMayArrive && newest.Before(lastMinute) { // the lock item does not show the second of that tick
 		newest = c.end().Truncate(time.Second)
 	}
@@ -162,8 +170,9 @@ var (
 	ErrUseSkip        = errors.New("the job catches up, so its next run would still process a tick that is not completed")
 )
 
-// CheckClose returns an error unless a closure of the ticks from first to last would remove some of
-// the job's unfinished work. A gap, or work left in several ticks, can be closed only as a whole.
+// CheckClose returns nil if a closure of the ticks from first to last would remove some of the job's unfinished
+// work, or end its failure. It returns [ErrUseSkip] if the job catches up and last is not completed, and otherwise
+// [ErrNothingToClose]. A gap, or work left in several ticks, can be closed only as a whole.
 func (r Report) CheckClose(first, last time.Time) error {
 	c := Closure{First: first, Last: last, At: r.at}
 	includesUncompleted := last.Truncate(time.Minute).After(r.Done)

@@ -34,7 +34,7 @@ func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time
 	return !awaited.IsZero() && !awaited.After(j.Ends)
 }
 
-// untilEnd limits a time to the end date of a job's schedule.
+// untilEnd returns the earlier of t and the end date of a job's schedule, or t if the schedule has no end date.
 func untilEnd(j Job, t time.Time) time.Time {
 	if !j.Ends.IsZero() && j.Ends.Before(t) {
 		return j.Ends
@@ -42,7 +42,7 @@ func untilEnd(j Job, t time.Time) time.Time {
 	return t
 }
 
-// Lost returns the job's [catalog.Job.Lost].
+// Lost returns the job's [catalog.Job.Lost]. It is empty unless the job has lost its trigger or its lock.
 func (r Report) Lost() string { return r.job.Lost }
 
 // offState decides whether the job's trigger is off, from the deployment and from what the observer has seen.

@@ -106,11 +106,13 @@ type Remedy struct {
 // Requires reports whether the remedy has a prerequisite.
 func (r Remedy) Requires(p Prerequisite) bool { return slices.Contains(r.Needs, p) }
 
+// forceTick returns the remedy that reruns a whole tick, including the work that is already done.
 func forceTick(tick time.Time, needs ...Prerequisite) Remedy {
 	return Remedy{Action: ForceTick, First: tick, Last: tick, Repeats: true, Needs: needs}
 }
 
-// Includes reports whether the entry is about a tick.
+// Includes reports whether the entry is about a tick. A gap or work left includes the interval (Since, Last].
+// An entry of skipped items includes only the ticks that skipped them. Other entries include First to Last.
 func (e Entry) Includes(tick time.Time) bool {
 	switch e.Kind {
 	case KindMissed:
@@ -144,8 +146,9 @@ func (e Entry) Ticks() (ticks []time.Time) {
 	return ticks
 }
 
-// doesWorkOf reports whether the remedy of e makes the remedy of another entry unnecessary. In general, a
-// forced rerun does that for every entry within its ticks.
+// doesWorkOf reports whether the remedy of e makes the remedy of another entry unnecessary. A forced rerun does
+// that for every entry within its ticks, with two exceptions. The rerun of a gap does not do the work left by
+// the gap's last tick. A rerun that resumes at a cursor repairs only an ignored error.
 func (e Entry) doesWorkOf(other Entry) bool {
 	forces := e.Remedy.Action == ForceTick || e.Remedy.Action == ForceRange
 	includesOther := e.Includes(other.First) && e.Includes(other.Last)

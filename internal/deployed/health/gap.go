@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// GapQueries returns the history that [GapNotice] needs. It returns nil if the lock shows that the
-// job has no gap, or that an operator's skip or a tick with work left explains it.
+// GapQueries returns the history that [GapNotice] needs. It returns nil if the job has no gap with a start, if
+// an operator's skip or a tick with work left explains the gap, or if the gap's history has expired.
 func GapQueries(lock control.State, now time.Time) []history.Query {
 	gap := lock.Gap
 	if gap == nil || gap.From.IsZero() {
@@ -38,7 +38,8 @@ func leftWorkAt(lock control.State, end time.Time) bool {
 // sameSecond reports whether two times are less than a second apart. Stored gaps are rounded to seconds.
 func sameSecond(a, b time.Time) bool { return a.Sub(b).Abs() < time.Second }
 
-// GapHasDueTime reports whether the job's gap includes a due time, or its schedule is unknown.
+// GapHasDueTime reports whether the job's gap includes a due time. It is false without a gap, and true for any
+// gap if the schedule is unknown.
 func (r Report) GapHasDueTime() bool {
 	gap := r.Lock.Gap
 	if gap == nil {
@@ -47,12 +48,14 @@ func (r Report) GapHasDueTime() bool {
 	if r.times == nil {
 		return true
 	}
+	// The gap excludes its start, which is rounded down to a second.
 	firstDue := r.times.Schedule.From(gap.From).Next(gap.From.Add(time.Second))
 	return !firstDue.After(gap.To)
 }
 
 // GapNotice describes the gap of a job without After. It reports false if an operator caused the gap,
 // with a skip, a pause or a change of the schedule. A pause does not excuse ticks that had failed.
+// The lock must have a gap, and the entries are the results of [GapQueries].
 func GapNotice(lock control.State, watched history.Watched, entries []history.Entry) (_ Notice, found bool) {
 	gap := lock.Gap
 	runFailed := false

@@ -81,6 +81,7 @@ func (l *ledger) coverGaps(since, tick time.Time) {
 
 // gapEntries returns the entries for the lock item's gap, and for the earlier gaps that only the ledger keeps.
 // It omits an earlier gap whose last tick the latest run has just rerun.
+// It omits the lock item's gap if that gap is listed as missed ticks, or has no due time.
 func (r Report) gapEntries() (entries []Entry) {
 	current, found := gapOf(r.Lock)
 	if found && !r.listedAsMissed(current) && !r.betweenTicks(current) {
@@ -109,18 +110,19 @@ func (r Report) listedAsMissed(g control.Gap) bool {
 
 // betweenTicks reports whether a gap has no due time, and so no work for a job that does not catch up. Such a
 // gap remains if an operator skips up to a time between two ticks, and then reruns the skipped ticks.
+// The result is false if the due times of that period are unknown.
 func (r Report) betweenTicks(g control.Gap) bool {
 	t := r.ledger.times
 	if t == nil || !r.TracksMissed() { // a result of [Assess] has no ledger
 		return false
 	}
 	scheduleKnown := hasStart(g.From) && !r.changed.After(g.From)
-	phaseKnown := t.every == 0 || r.delivered.After(r.changed)
+	phaseKnown := t.every == 0 || r.delivered.After(r.changed) // only a delivered tick shows when a rate is due
 	if !scheduleKnown || !phaseKnown {
 		return false
 	}
-	next := t.from(r.delivered).Next(g.From.Add(t.early()))
-	return next.After(g.To.Add(t.early()))
+	next := t.from(r.delivered).Next(g.From.Add(t.earlyMargin()))
+	return next.After(g.To.Add(t.earlyMargin()))
 }
 
 // gapEntry returns the entry of a gap. Its remedy is a rerun of the gap's last tick, unless the job does not

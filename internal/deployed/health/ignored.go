@@ -92,7 +92,7 @@ func (r Report) ignoredEntries() (entries []Entry) {
 	for _, stored := range r.ledger.Ignored {
 		ignored := control.IgnoredError{Tick: fromMilli(stored.Tick), At: fromMilli(stored.At), AfterCommit: stored.AfterCommit}
 		ignored.Err = cmp.Or(stored.Err, "see the history")
-		justRerun := rerunCompleted(r.Lock, ignored.Tick, ignored.At) && !retried(r.Lock, ignored.Tick)
+		justRerun := rerunCompleted(r.Lock, ignored.Tick, ignored.At) && !retriedOnlyItems(r.Lock, ignored.Tick)
 		rerun := stored.Rerun != 0 || justRerun
 		completed := !ignored.Tick.After(r.Lock.Tick)
 		if !rerun && completed {

@@ -31,15 +31,19 @@ type interval struct {
 // belong to a deleted item, so only the newest are read.
 func intervalQueries(from, to time.Time, noCompletedTick bool) []history.Query {
 	queries := []history.Query{{From: from, To: to, Limit: 1000}}
-	if !noCompletedTick {
+	if !noCompletedTick { // the oldest entries belong to this lock item
 		queries = append(queries, history.Query{From: from, To: to, Limit: 1000, OldestFirst: true})
 	}
 	return queries
 }
 
+// tracksTicks reports whether the observer records the job's missed ticks individually. It does not for a job
+// that catches up.
+func tracksTicks(watched history.Watched) bool { return !watched.Tracked.IsZero() }
+
 // trackedSince returns when the observer began to track the job's current schedule. An earlier due time counts
 // as missed only if it has a recorded run.
-func trackedSince(watched history.Watched) time.Time { return later(watched.Tracked, watched.Changed) }
+func trackedSince(watched history.Watched) time.Time { return latest(watched.Tracked, watched.Changed) }
 
 // explain returns the interval's missed ticks with their causes, given its due times. It adds the other
 // ticks that were delivered, as under another schedule, and removes those that the history shows as completed.
@@ -58,8 +62,9 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 	return ticks
 }
 
-// withRuns gives the ticks their causes from the recorded runs; see [interval.withRun]. It also returns the ticks
-// that those runs completed, which the caller must remove from the list.
+// withRuns gives the ticks their causes from the recorded runs, and adds the unlisted ticks that a trigger
+// delivered in the interval. It marks a tick as blocked if one of its runs was. It also returns the ticks that
+// those runs completed, which the caller must remove from the list.
 func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList, completed []time.Time) {
 	for _, entry := range entries {
 		switch d := entry.Detail.(type) {
@@ -75,8 +80,8 @@ func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList,
 			if d.Outcome != string(singleton.Blocked) {
 				continue
 			}
-			if i := ticks.find(v.onTime(d.Tick)); i >= 0 {
-				ticks[i].blocked = true // see [missedTick]
+			if i := ticks.indexCoveredBy(v.correctSlip(d.Tick)); i >= 0 {
+				ticks[i].blocked = true // an operator may have bypassed the lock before the retry
 			}
 		}
 	}
@@ -85,6 +90,7 @@ func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList,
 
 // markPaused gives the cause "paused" to the ticks without a cause that were due during a pause, or in the
 // minute before it.
+// A tick in that minute is also marked as blocked, so that its remedy starts with a check of the log.
 func (v interval) markPaused(ticks tickList, records Records) {
 	from, to := pausedBetween(v.watched, records, v.now)
 	for i, m := range ticks {
@@ -125,7 +131,7 @@ func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
 		switch entry.Detail.(type) {
 		case events.RunStarted, events.RunEnded:
 			run := entry.Detail.About()
-			key := attempt{index: ticks.find(v.onTime(run.Tick)), at: run.At.UnixMilli()}
+			key := attempt{index: ticks.indexCoveredBy(v.correctSlip(run.Tick)), at: run.At.UnixMilli()}
 			if key.index >= 0 && !seen[key] {
 				seen[key] = true
 				attempts[key.index]++
@@ -144,20 +150,20 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 	rank := func(cause string) int { // a pause does not excuse a failed tick whose retry it rejects
 		return slices.Index([]string{"", CauseSkipped, CausePaused, CauseFailed}, cause)
 	}
-	if i := ticks.find(v.onTime(tick)); i >= 0 {
+	if i := ticks.indexCoveredBy(v.correctSlip(tick)); i >= 0 {
 		if rank(cause) > rank(ticks[i].cause) {
 			ticks[i].cause = cause
 		}
 		return ticks
 	}
-	m := v.times.locate(v.onTime(tick))
-	inside := m.due.After(v.since.Add(m.times.early())) && !tick.After(v.end)
-	listed := ticks.index(m) >= 0 // possibly under another schedule
+	m := v.times.dueTimeOf(v.correctSlip(tick))
+	inside := m.due.After(v.since.Add(m.times.earlyMargin())) && !tick.After(v.end)
+	listed := ticks.indexOfSameDue(m) >= 0 // possibly under another schedule
 	if !scheduled || !inside || listed {
 		return ticks
 	}
 	m.cause = cause
-	return slices.Insert(ticks, ticks.search(m.due)+1, m)
+	return slices.Insert(ticks, ticks.lastIndexUpTo(m.due)+1, m)
 }
 
 // withoutUnproven removes the ticks that may not have been missed, for a lock item without a completed tick.
@@ -169,7 +175,7 @@ func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickLis
 	var lastCompleted time.Time // by the deleted lock item
 	for _, tick := range completed {
 		if tick.Before(v.end) {
-			lastCompleted = later(lastCompleted, tick)
+			lastCompleted = latest(lastCompleted, tick)
 		}
 	}
 	if !lastCompleted.IsZero() {
@@ -181,11 +187,11 @@ func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickLis
 	return ticks
 }
 
-// onTime corrects a cron rule's tick that has slipped into the next minute, and returns any other tick unchanged.
+// correctSlip corrects a cron rule's tick that has slipped into the next minute, and returns any other tick unchanged.
 // If the rule usually fires at second 50, a tick at 12:01:05 was due at 12:00, so the result is 12:00:05.
 //
 // The usual delay is that of the tick v.since. A slipped tick is less than 30 seconds later than usual.
-func (v interval) onTime(tick time.Time) time.Time {
+func (v interval) correctSlip(tick time.Time) time.Time {
 	times := v.times
 	if !times.rule || times.every > 0 || v.since.IsZero() {
 		return tick
@@ -230,7 +236,7 @@ func pausedBetween(watched history.Watched, records Records, now time.Time) (fro
 		if records.Lock.Rests {
 			to = now
 		} else { // the pause has expired
-			to = later(to, pause.Until)
+			to = latest(to, pause.Until)
 		}
 	}
 	for _, entry := range records.History {
@@ -238,14 +244,14 @@ func pausedBetween(watched history.Watched, records Records, now time.Time) (fro
 		case events.RunEnded:
 			if !d.PausedAt.IsZero() {
 				extendBackTo(d.PausedAt)
-				to = later(to, d.At)
+				to = latest(to, d.At)
 			}
 		case events.ControlChanged:
 			switch d.Control {
 			case events.ControlPause:
 				extendBackTo(d.At)
 			case events.ControlResume:
-				to = later(to, d.At)
+				to = latest(to, d.At)
 			default: // other operator actions do not affect a pause
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Skipped returns the skipped items that a job and its partitions list, including those of an
-// unfinished tick.
+// Skipped returns the skipped items that a job's lock lists, followed by those that only its partitions list
+// for the tick in progress.
 func Skipped(lock control.State) []events.SkippedItem {
 	all := slices.Clone(lock.Skipped)
 	for _, p := range lock.Partitions {
@@ -38,6 +38,8 @@ type Skips struct {
 //
 // Only the items of completed ticks are settled, because a later attempt may still handle the others. The lock
 // item counts all items but lists only the newest, so New can exceed the length of Items.
+//
+// It reports nothing, and keeps Total, while all listed items are unsettled or a run can add to the newest ones.
 func NewSkips(lock control.State, reported int, through time.Time) Skips {
 	settled := slices.DeleteFunc(slices.Clone(lock.Skipped), func(item events.SkippedItem) bool { return item.Tick.After(lock.Tick) })
 	unsettled := len(lock.Skipped) - len(settled)
@@ -76,7 +78,8 @@ func moveNewTicksLast(items []events.SkippedItem, through time.Time) {
 	copy(items, slices.Concat(ofOldTicks, ofNewTicks))
 }
 
-// mayAddItems reports whether a forced rerun or a run without a tick can still skip items of a tick.
+// mayAddItems reports whether a completed tick can still skip items, because it is running again or has an
+// unfinished rerun.
 func mayAddItems(lock control.State, tick time.Time) bool {
 	running := lock.Run != nil && lock.Run.Tick.Equal(tick)
 	rerunUnfinished := lock.Rerun != nil && !lock.Rerun.Done && lock.Rerun.Tick.Equal(tick)
@@ -104,6 +107,7 @@ func (i Item) SkipFlags() []string {
 
 // FailedItems returns the items at which the job or its partitions have failed, unless an operator
 // has already asked to skip them.
+// It returns at most one item for each unfinished unit, and one for an unfinished rerun: the item at its cursor.
 func FailedItems(s control.State, now time.Time) (items []Item) {
 	addItemAtCursor := func(lock control.State, cursor string, item Item) {
 		position, _ := itemloop.Parse(cursor) // another kind of cursor names no item
@@ -113,7 +117,7 @@ func FailedItems(s control.State, now time.Time) (items []Item) {
 			items = append(items, item)
 		}
 	}
-	for _, u := range awaited(s, now) {
+	for _, u := range awaitedUnits(s, now) {
 		lock := u.State
 		unfinished := lock.CursorTick.After(s.Tick)
 		failed := u.Failing || failedInTick(lock, lock.CursorTick, now)
@@ -133,7 +137,7 @@ func FailedItems(s control.State, now time.Time) (items []Item) {
 func mayHaveFailedAtItem(lock control.State, key string, now time.Time) bool {
 	prev := lock.Prev
 	retrying := lock.Held() && prev != nil && prev.Err != "" && Holder(lock, now) == phase.Live
-	if retrying {
+	if retrying { // a live retry has not failed, so the previous run's error decides
 		return itemloop.Blames(prev.Err, key)
 	}
 	errorUnknown := lock.Held() || prev == nil || prev.Ended.IsZero() || singleton.Outcome(prev.Outcome) == Released
@@ -166,7 +170,7 @@ func waits(lock control.State, now time.Time) bool { return !lock.Held() && now.
 // WaitUntil returns the earliest end of a wait that the handler has asked for, in the job or in a
 // partition. It returns zero if nothing waits.
 func WaitUntil(lock control.State, now time.Time) (end time.Time) {
-	for _, u := range awaited(lock, now) {
+	for _, u := range awaitedUnits(lock, now) {
 		earliest := end.IsZero() || u.State.WaitUntil.Before(end)
 		if waits(u.State, now) && earliest {
 			end = u.State.WaitUntil

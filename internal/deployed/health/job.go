@@ -23,6 +23,9 @@ type Job = catalog.Job
 // Watched returns the monitoring state that the observer must store after reading the job's lock.
 // It advances Since if the schedule has changed or a pause has ended, so that earlier ticks do not
 // count as missed.
+//
+// It also updates Rhythm (the schedule's fingerprint), Changed (when that changed), Rests (whether the job
+// is paused) and Tracked (when the observer began to record missed ticks, or zero if it does not).
 func Watched(j Job, stored history.Watched, lock control.State, now time.Time) history.Watched {
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	w := stored

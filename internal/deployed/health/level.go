@@ -39,7 +39,7 @@ func (l Level) String() string {
 	}[l]
 }
 
-// Unhealthy reports whether the job needs an operator's attention.
+// Unhealthy reports whether the job needs an operator's attention: the level is Incomplete or worse.
 func (l Level) Unhealthy() bool { return l <= Incomplete }
 
 // NeedsAttention reports whether the job needs an operator. No report decides that by itself.
@@ -48,7 +48,7 @@ func (r Report) NeedsAttention() bool { return r.Level().Unhealthy() }
 // NothingToDo reports whether the job is healthy, and is known to have no unfinished work.
 func (r Report) NothingToDo() bool { return r.Level() == Healthy && r.Unfinished().Empty() }
 
-// Problem says why a job is [Blocked].
+// Problem says why a job is [Blocked], or returns "".
 func (r Report) Problem() string { return r.job.Problem }
 
 // Level returns the worst level that applies. A paused job is Paused whatever else applies, as it is

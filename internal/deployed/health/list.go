@@ -39,7 +39,8 @@ func (l List) Passed() List {
 	return bounded(slices.DeleteFunc(l.All(), func(e Entry) bool { return e.Open }), l.Incomplete)
 }
 
-// Of returns the entries that include a tick. Missed ticks and skipped items are reduced to that tick.
+// Of returns the entries that include a tick. Missed ticks and skipped items are reduced to that tick. The
+// result does not inherit the list's Incomplete flag.
 func (l List) Of(tick time.Time) List {
 	var entries []Entry
 	for _, e := range l.All() {
@@ -84,14 +85,14 @@ func bounded(entries []Entry, incomplete bool) List {
 func (r Report) Unfinished() List {
 	entries := slices.Concat(r.missedEntries(), r.workLeftEntries(), r.gapEntries(), r.ignoredEntries())
 	entries = slices.DeleteFunc(entries, r.Closures.hide)
-	entries = append(entries, r.skipEntries(entries)...)
+	entries = append(entries, r.skipEntries(entries)...) // it applies the closures itself, to each tick
 	if e, found := r.unfinishedEntry(entries); found {
 		entries = append(entries, e)
 	}
 	slices.SortStableFunc(entries, func(a, b Entry) int {
 		return cmp.Or(cmp.Compare(a.Level, b.Level), cmp.Compare(a.Kind, b.Kind), b.Last.Compare(a.Last))
 	})
-	shareRemedies(entries)
+	dropRedundantRemedies(entries)
 	for i, e := range entries {
 		entries[i] = r.withCircumstances(e)
 	}
@@ -108,7 +109,7 @@ func (r Report) Unfinished() List {
 // it but has none. Observers of earlier releases make no copies, so earlier entries may be lost. No copy is
 // expected if no observer monitors the job, or if the copy would have expired.
 func (r Report) lacksCopy(e Entry) bool {
-	if r.watched.Rhythm == "" {
+	if r.watched.Rhythm == "" { // no observer monitors the job
 		return false
 	}
 	switch e.Kind {
@@ -151,8 +152,8 @@ func (r Report) ranUnrecorded(e Entry) bool {
 	return matches(r.past.completed) || inLedger
 }
 
-// shareRemedies removes each remedy whose work another remedy does. Of two equal remedies, the first stays.
-func shareRemedies(entries []Entry) {
+// dropRedundantRemedies clears each remedy whose work another remedy does. Of two equal remedies, the first stays.
+func dropRedundantRemedies(entries []Entry) {
 	for i, e := range entries {
 		for j, other := range entries {
 			otherWins := j < i || !e.doesWorkOf(other) // if each does the other's work, the earlier entry wins
@@ -185,18 +186,20 @@ func (r Report) unfinishedEntry(others []Entry) (_ Entry, found bool) {
 	return e, true
 }
 
-// unfinishedRemedy returns how to complete the tick that makes the job failing or overdue.
+// unfinishedRemedy returns how to complete the tick that makes the job failing or overdue. It returns no remedy
+// if the tick proceeds without an operator. A failing job needs a fix first. An adopted function that is only
+// overdue needs a check of its log, because it may have run without the lock.
 func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	lock := r.Lock
 	remedy := Remedy{First: tick, Last: tick}
 	switch {
 	case r.Waiting != nil, Continues(lock, r.at): // the tick proceeds without an operator
 		return Remedy{}
-	case lock.Chain != nil:
+	case lock.Chain != nil: // a long job has started the tick
 		remedy.Action = ResumeTick
 	case tick.IsZero() || tick.After(lock.Tick): // the tick is not completed
 		remedy.Action = RunTick
-	case retried(lock, tick): // a retry of skipped items has failed
+	case retriedOnlyItems(lock, tick): // a retry of skipped items has failed
 		remedy.Action = RetrySkipped
 	default: // a rerun of a completed tick has failed
 		remedy = forceTick(tick)
@@ -211,6 +214,7 @@ func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 
 // missedEntries returns an entry for each range of missed ticks. The remedy is a forced rerun, except for a single
 // newest tick that is still open, which needs only an ordinary run.
+// An expected range is only listed, and does not affect the job's health.
 func (r Report) missedEntries() (entries []Entry) {
 	for i, m := range r.missedRanges {
 		e := Entry{Kind: KindMissed, First: m.First, Last: m.Last, Count: m.Count, Open: m.passed.IsZero(), Level: Missed, Missed: m}

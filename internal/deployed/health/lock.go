@@ -42,11 +42,12 @@ func Lock(j Job, lock control.State, now time.Time) control.State {
 	return lock
 }
 
+// heartbeat returns only the fields of a lock that show whether its holder is alive.
 func heartbeat(lock control.State) phase.Lock {
 	return phase.Lock{Held: lock.Held(), Renewed: lock.Renewed, Lease: lock.Lease}
 }
 
-// Holder classifies the holder of a job's or a partition's lock.
+// Holder reports whether a job's or a partition's lock is free, or else classifies its holder by the last heartbeat.
 func Holder(lock control.State, now time.Time) phase.Holder { return heartbeat(lock).Holder(now) }
 
 // Expired reports whether the holder has sent no heartbeat for a whole lease.
@@ -80,8 +81,8 @@ type Unit struct {
 	Attempts  int  // attempts since the last progress, including one in flight
 	Failing   bool // see [phase.Lock.Failing]
 
-	next    time.Time // the earliest time of the next attempt
-	resumes bool      // the observer will make that attempt
+	nextAttempt time.Time // the earliest time of the next attempt
+	resumes     bool      // the observer will make that attempt
 }
 
 // Stuck reports whether the unit needs a retry: its latest run failed, or it was invoked
@@ -91,7 +92,7 @@ func (u Unit) Stuck(now time.Time) bool {
 	return u.Phase != phase.Done && (Failed(u.State, now) || neverStarts)
 }
 
-// units returns the job's own lock and the locks of its partitions.
+// units returns the unit of the job's own lock and the unit of each partition, with their phases and attempts.
 func units(lock control.State, now time.Time) (own Unit, partitions []Unit) {
 	chain := cmp.Or(lock.Chain, &control.Chain{})
 	tick := phase.Tick{Unfinished: lock.Chain != nil, Paused: lock.Rests, Stopped: chain.StoppedBy != "", Deadline: chain.Deadline}
@@ -123,12 +124,12 @@ func newUnit(tick phase.Tick, lock control.State, progress phase.Lock, now time.
 		current.Attempts = 0
 	}
 	return Unit{
-		State:    lock,
-		Phase:    phase.Of(tick, current, now),
-		Attempts: current.Attempts,
-		Failing:  current.Failing(now),
-		next:     current.NextAttempt,
-		resumes:  readyAfterRun(tick, current, now),
+		State:       lock,
+		Phase:       phase.Of(tick, current, now),
+		Attempts:    current.Attempts,
+		Failing:     current.Failing(now),
+		nextAttempt: current.NextAttempt,
+		resumes:     readyAfterRun(tick, current, now),
 	}
 }
 
@@ -136,7 +137,7 @@ func newUnit(tick phase.Tick, lock control.State, progress phase.Lock, now time.
 // so this evaluates the phase as if any current run and the retry delay had both ended.
 func readyAfterRun(tick phase.Tick, lock phase.Lock, now time.Time) bool {
 	lock.Held = false
-	afterDelay := later(now, lock.NextAttempt)
+	afterDelay := latest(now, lock.NextAttempt)
 	return phase.Of(tick, lock, afterDelay) == phase.Ready
 }
 
@@ -155,7 +156,7 @@ func excuseQueued(partitions []Unit, now time.Time) {
 	}
 	for i, u := range partitions {
 		prev := u.State.Prev
-		attempted := prev != nil && prev.Tick.After(u.State.Tick)
+		attempted := prev != nil && prev.Tick.After(u.State.Tick) // a run of the unfinished tick has ended
 		onlyWaits := !attempted || prev.Outcome == string(singleton.Continued)
 		if !Failed(u.State, now) && onlyWaits {
 			partitions[i].Failing = false
@@ -163,9 +164,9 @@ func excuseQueued(partitions []Unit, now time.Time) {
 	}
 }
 
-// awaited returns the units that the job is waiting for: its unfinished partitions, or else its
-// own lock.
-func awaited(lock control.State, now time.Time) []Unit {
+// awaitedUnits returns the units that the job is waiting for: its unfinished partitions, or else its own lock.
+// The result is never empty.
+func awaitedUnits(lock control.State, now time.Time) []Unit {
 	own, partitions := units(lock, now)
 	unfinished := slices.DeleteFunc(partitions, func(u Unit) bool { return u.Phase == phase.Done })
 	if len(unfinished) > 0 {
@@ -176,6 +177,7 @@ func awaited(lock control.State, now time.Time) []Unit {
 
 // Worst returns the unit that best explains why a tick is unfinished: a failing unit, or else one whose
 // latest run failed. Among equals, it returns the first with the most attempts.
+// If no partition is unfinished, it returns the job's own lock, even if nothing is wrong.
 func Worst(lock control.State, now time.Time) Unit {
 	rank := func(u Unit) int {
 		switch {
@@ -187,13 +189,13 @@ func Worst(lock control.State, now time.Time) Unit {
 		return 0
 	}
 	byRankThenAttempts := func(a, b Unit) int { return cmp.Or(rank(a)-rank(b), a.Attempts-b.Attempts) }
-	return slices.MaxFunc(awaited(lock, now), byRankThenAttempts)
+	return slices.MaxFunc(awaitedUnits(lock, now), byRankThenAttempts)
 }
 
 // Phase returns the phase of a job as a whole. It is Running if the job's own lock has a live holder. Otherwise it
 // is the phase of the most active awaited unit: Running, then Ready, then Delayed, or else that of the first unit.
 func Phase(lock control.State, now time.Time) phase.Phase {
-	all := awaited(lock, now)
+	all := awaitedUnits(lock, now)
 	if Holder(lock, now) == phase.Live {
 		return phase.Running
 	}
@@ -214,22 +216,22 @@ func Continues(lock control.State, now time.Time) bool {
 // Resumes reports whether the observer will invoke the job again, after any run in progress and any
 // delay. Otherwise an unfinished tick needs another request for work.
 func Resumes(lock control.State, now time.Time) bool {
-	return slices.ContainsFunc(awaited(lock, now), func(u Unit) bool { return u.resumes })
+	return slices.ContainsFunc(awaitedUnits(lock, now), func(u Unit) bool { return u.resumes })
 }
 
 // NextAttempt returns the earliest time at which the observer will retry the job or one of its
 // partitions. It returns now if a retry can start immediately, and zero if no retry is pending.
 func NextAttempt(lock control.State, now time.Time) (next time.Time) {
-	for _, u := range awaited(lock, now) {
+	for _, u := range awaitedUnits(lock, now) {
 		if !u.Stuck(now) || !u.resumes {
 			continue
 		}
-		earliest := next.IsZero() || u.next.Before(next)
+		earliest := next.IsZero() || u.nextAttempt.Before(next)
 		switch {
 		case u.Phase == phase.Ready:
 			return now
 		case u.Phase == phase.Delayed && earliest:
-			next = u.next
+			next = u.nextAttempt
 		}
 	}
 	return next

@@ -12,15 +12,15 @@ import (
 // This file applies what only the observer can find out. The observer stores it for the commands.
 
 // Deployed returns the time of a job's last deployment, including the move of an alias.
-func Deployed(j Job, watched history.Watched) time.Time { return later(j.Deployed, watched.Deployed) }
+func Deployed(j Job, watched history.Watched) time.Time { return latest(j.Deployed, watched.Deployed) }
 
-// Obstacle says why the observer cannot invoke a job to continue its tick, or returns "". A later run
-// or deployment ends the obstacle.
+// Obstacle says why the observer cannot invoke a job to continue its tick. It returns "" if the job has no
+// unfinished tick, or if a run or deployment is newer than the recorded obstacle.
 func Obstacle(j Job, s control.State, watched history.Watched) string {
 	if s.Chain == nil {
 		return ""
 	}
-	outdated := later(LastStart(s), j.Deployed).After(watched.ObstacleAt)
+	outdated := latest(LastStart(s), j.Deployed).After(watched.ObstacleAt)
 	if outdated {
 		return ""
 	}
@@ -42,6 +42,7 @@ func (r Report) withObstacle(watched history.Watched) Report {
 
 // TurnedOff reports whether discovery has found a job's trigger disabled that it saw enabled before.
 // Discovery cannot tell a deployment from a manual change.
+// The result is false for a schedule that is outside its dates.
 func TurnedOff(j Job, watched history.Watched) bool {
 	wasOn := watched.Rhythm != "" && watched.Rhythm != overdue.Disabled
 	knownOff := watched.Trigger != "" // an earlier check has recorded the change

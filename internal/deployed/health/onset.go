@@ -11,29 +11,30 @@ import (
 // old failure keeps its time, so a later time means a new failure. Each is zero if it is unknown.
 func (r Report) Onset(now time.Time) (at, tick time.Time) {
 	lock := r.Lock
-	if lock.Chain == nil {
+	if lock.Chain == nil { // the evidence is the failed run or the overdue tick, whichever is later
 		if r.Failure != "" {
-			run := r.failingRun()
+			run := r.lastEndedRun()
 			at = run.Started
 			tick = run.Tick
 		}
-		return later(at, r.Overdue), later(tick, r.Overdue)
+		return latest(at, r.Overdue), latest(tick, r.Overdue)
 	}
 	// A long job has an unfinished tick, which is the tick of all evidence.
 	if worst := Worst(lock, now); worst.Failing { // an attempt that crashes during init changes only the time of the next one
-		at = later(LastRun(worst.State).Started, worst.next)
+		at = latest(LastRun(worst.State).Started, worst.nextAttempt)
 	}
 	if !r.Overdue.IsZero() {
-		at = later(at, lock.OverdueAt())
+		at = latest(at, lock.OverdueAt())
 	}
-	if at.After(now) {
+	if at.After(now) { // the next attempt or the deadline can be in the future
 		at = now
 	}
 	return at, lock.Chain.Tick
 }
 
-// failingRun returns the newest run that has ended or crashed. It is zero if there is none.
-func (r Report) failingRun() control.Record {
+// lastEndedRun returns the newest run that has ended or crashed, even if it succeeded. That is the current run
+// if its lease has expired, or else the previous run. It is zero if there is none.
+func (r Report) lastEndedRun() control.Record {
 	if s := r.Lock; s.Run != nil && Expired(s, r.at) {
 		return *s.Run
 	}

@@ -80,6 +80,7 @@ func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
 			return ignored, true
 		}
 	}
+	// Without a warning, the error of a run that committed and still completed must have been ignored.
 	ignored.Err = run.Error
 	return ignored, run.Committed && run.Error != "" && run.Outcome == string(singleton.Completed)
 }
@@ -95,8 +96,9 @@ func endedRuns(entries []history.Entry) (runs []events.RunEnded) {
 	return runs
 }
 
-// CompletionQuery returns the history that [Report.WithCompletions] needs. It reports false unless the
-// lock item may have been deleted, and so may have forgotten completed ticks.
+// CompletionQuery returns the history that [Report.WithCompletions] needs. It reports true only if the lock item
+// may have been deleted, and so may have forgotten completed ticks. The signs are an overdue job without any
+// completed or unfinished tick, and a rerun of an old tick.
 func (r Report) CompletionQuery() (_ history.Query, needed bool) {
 	overdueWithoutCompletion := !r.Overdue.IsZero() && r.Done.IsZero() && r.Lock.Chain == nil
 	return history.Query{Limit: 100}, overdueWithoutCompletion || r.reranOldTick()
@@ -124,7 +126,7 @@ func (r Report) WithCompletions(entries []history.Entry) Report {
 		if !completes(run) {
 			continue
 		}
-		r.Done = later(r.Done, cmp.Or(run.RunsTick, run.Tick, run.Began))
+		r.Done = latest(r.Done, cmp.Or(run.RunsTick, run.Tick, run.Began))
 	}
 	if r.Overdue.IsZero() { // a completion cannot make a job overdue, and a paused or disabled job never is
 		return r
@@ -145,19 +147,19 @@ func (r Report) WithoutCompletions(err error) Report {
 // overdue, Cause stays as it is.
 func (r Report) overdueAfter(since time.Time) Report {
 	watched := r.watched
-	watched.Since = later(watched.Since, since)
+	watched.Since = latest(watched.Since, since)
 	done := r.Done
 	if r.job.Spec.Schedule == "" { // the expected interval counts from the last completion alone
-		done = later(done, since)
+		done = latest(done, since)
 	}
-	overdueTick, _ := missed(r.job, done, watched, r.delivered, r.at)
+	overdueTick, _ := overdueBySchedule(r.job, done, watched, r.delivered, r.at)
 	if overdueTick.Equal(r.Overdue) {
 		return r
 	}
 	r.Overdue = overdueTick
 	r.Cause = ""
 	if !overdueTick.IsZero() {
-		r.Cause = cmp.Or(r.job.Problem, cause(r, r.at))
+		r.Cause = cmp.Or(r.job.Problem, overdueCause(r, r.at))
 	}
 	return r
 }

@@ -32,14 +32,16 @@ func (r Report) PendingRetry(now time.Time) (tick time.Time, pending bool) {
 // retriedRun returns the last ended or crashed run if Lambda's retry of it may be due or running, and nil
 // otherwise. A retry may be due for [retryDelay] after the last activity, and may be running while the holder
 // is alive. It does not check the outcome of the run.
+//
+// The result is always nil for a long job, a paused job and a job with invalid settings.
 func (r Report) retriedRun(now time.Time) *control.Record {
 	lock := r.Lock
 	lambdaRetries := r.job.Problem == "" && r.job.Spec.FinishWithin == 0 && !lock.Rests
-	run := new(r.failingRun())
+	run := new(r.lastEndedRun())
 	if !lambdaRetries || run.Started.IsZero() {
 		return nil
 	}
-	lastActive := later(run.Ended, lock.Renewed)
+	lastActive := latest(run.Ended, lock.Renewed)
 	retryMayBeDue := now.Sub(lastActive) < retryDelay
 	if retryMayBeDue || Holder(lock, now) == phase.Live {
 		return run
@@ -51,24 +53,26 @@ func (r Report) retriedRun(now time.Time) *control.Record {
 // be retried. Lambda does not retry a manual run, because it is synchronous.
 func (r Report) onlyManual(run *control.Record) bool {
 	manual := run.RequestID != "" && run.RequestID == r.past.manualRequest
-	deliveryEnded := r.at.Sub(r.past.lastDelivery) >= retryDelay && !run.Tick.After(r.outOfTime())
+	deliveryEnded := r.at.Sub(r.past.lastDelivery) >= retryDelay && !run.Tick.After(r.retryCutoff())
 	return manual && deliveryEnded
 }
 
 // followsDone reports whether a tick is the first that was due after the last completed tick or pause. A tick
-// can be later than its due time, so it counts as the first until the second due time arrives.
+// can be later than its due time, so it counts as the first until the second due time arrives, or forever if the
+// schedule has none. The result is false if no tick has completed, or if this tick has.
 func (r Report) followsDone(tick time.Time) bool {
 	if r.Done.IsZero() || !tick.After(r.Done) {
 		return false
 	}
 	times := timetableOf(r.job.Entry().Fingerprint(), r.job.HasRule()).from(tick)
-	firstDue := times.Next(later(r.Done.Add(times.early()), r.Since))
+	firstDue := times.Next(latest(r.Done.Add(times.earlyMargin()), r.Since))
 	secondDue := times.Next(firstDue)
 	scheduleEnds := firstDue.IsZero() || secondDue.IsZero()
 	return scheduleEnds || secondDue.After(tick)
 }
 
 // AwaitsTick reports whether a tick is due that the job must complete, or else become overdue.
+// It is false if the job has no valid schedule, or its schedule is disabled.
 func (r Report) AwaitsTick(now time.Time) bool {
 	watch, err := r.job.Entry().Watch()
 	if err != nil || r.Disabled {

@@ -105,18 +105,20 @@ func (r Report) skipsByTick() []Entry {
 	return entries
 }
 
-// fillSkipEntry sets the remaining fields of an entry that has only its tick and its evidence. The remedy is a
-// retry of the items, or a rerun of the whole tick if some items are unrecorded. A tick that is unknown or not
-// completed has no remedy.
+// fillSkipEntry sets the remaining fields of an entry that has only its tick and its evidence. At becomes the
+// time of the newest known run of the tick, so that an older closure does not hide the entry.
+//
+// The remedy is a retry of the items, or a rerun of the whole tick if some items are unrecorded. A tick that
+// is unknown or not completed has no remedy.
 func (r Report) fillSkipEntry(e Entry) Entry {
 	e.Kind = KindSkippedItems
 	e.First = e.Last
 	e.Count = 1
 	e.Open = e.Last.After(r.Lock.Tick)
 	if run := LastRun(r.Lock); run.Tick.Equal(e.Last) {
-		e.At = later(e.At, run.Started)
+		e.At = latest(e.At, run.Started)
 	}
-	e.At = later(e.At, r.ledger.skippedAgain(e.Last))
+	e.At = latest(e.At, r.ledger.overflowTime(e.Last))
 	switch {
 	case e.Open, e.Last.IsZero():
 		// No remedy: a later attempt may still handle the items.
@@ -169,7 +171,7 @@ func (l *ledger) recordDisplacement(lock control.State, completedTick, now time.
 func (o overflow) applies(s control.State, now time.Time) bool {
 	tick := fromMilli(o.Tick)
 	at := fromMilli(o.At)
-	wholeTickRerun := rerunCompleted(s, tick, at) && !retried(s, tick)
+	wholeTickRerun := rerunCompleted(s, tick, at) && !retriedOnlyItems(s, tick)
 	if o.Count == 0 || wholeTickRerun {
 		return false
 	}
@@ -178,16 +180,18 @@ func (o overflow) applies(s control.State, now time.Time) bool {
 	return recent || s.Tick.Equal(tick) || stillOnLock
 }
 
-// rerunCompleted reports whether the job's last run started after a time and completed a tick. The
-// observer may not have received that run's event yet.
+// rerunCompleted reports whether the job's previous run completed the given tick, and started after the given
+// time. It does not check that the run was forced. Callers use it because the observer may not have received
+// that run's event yet.
 func rerunCompleted(s control.State, tick, after time.Time) bool {
 	run := s.Prev
 	completed := run != nil && run.Outcome == string(singleton.Completed)
 	return completed && sameSecond(run.Tick, tick) && run.Started.After(after)
 }
 
-// retried reports whether the latest rerun of a tick handled only skipped items.
-func retried(s control.State, tick time.Time) bool {
+// retriedOnlyItems reports whether the job's latest rerun is for the given tick, and is a retry of skipped items
+// instead of the whole tick.
+func retriedOnlyItems(s control.State, tick time.Time) bool {
 	return s.Rerun != nil && s.Rerun.Tick.Equal(tick) && itemloop.IsRetry(s.Rerun.ID)
 }
 
@@ -201,7 +205,7 @@ func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Record
 	switch {
 	case known && l.Overflows[i].At >= updated.At: // the event is a duplicate, or late
 		return
-	case known && retried(records.Lock, tick): // a retry does not handle the unrecorded items
+	case known && retriedOnlyItems(records.Lock, tick): // a retry does not handle the unrecorded items
 		updated.Count = l.Overflows[i].Count
 	case len(run.Skipped) >= events.MaxSkipped: // the list is full, so it may omit items
 		updated.Count = max(countSkips(run, records.History)-len(run.Skipped), 0)
@@ -214,8 +218,8 @@ func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Record
 	}
 }
 
-// skippedAgain returns when the run that left a tick's overflow ended, or zero if the tick has no overflow.
-func (l *ledger) skippedAgain(tick time.Time) time.Time {
+// overflowTime returns when the run that left a tick's overflow ended, or zero if the tick has no overflow.
+func (l *ledger) overflowTime(tick time.Time) time.Time {
 	for _, o := range l.Overflows {
 		if o.Tick == tick.UnixMilli() {
 			return fromMilli(o.At)
@@ -224,7 +228,8 @@ func (l *ledger) skippedAgain(tick time.Time) time.Time {
 	return time.Time{}
 }
 
-// countSkips returns how many items a run skipped, together with the runs that it continued.
+// countSkips returns how many items a run skipped, together with the runs that it continued. Those are the
+// tick's earlier runs in the entries, back to but excluding the previous completion.
 func countSkips(last events.RunEnded, entries []history.Entry) int {
 	count := last.Counts["items_skipped"]
 	for _, run := range slices.Backward(endedRuns(entries)) {

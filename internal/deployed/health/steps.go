@@ -25,7 +25,7 @@ func (r Remedy) Flags() []string {
 	}
 }
 
-// CloseFlags returns the flags of the progress command that closes the entry.
+// CloseFlags returns the flags of the progress command that closes the entry's tick, or its range of ticks.
 func (e Entry) CloseFlags() []string {
 	ticks := exactTime(e.Last)
 	if e.First.Before(e.Last) {
@@ -66,6 +66,8 @@ func (e Entry) Steps(job string) (steps []Step) {
 	return steps
 }
 
+// rerunFlags returns the flags of the run command that repeats a tick, even if it is completed.
 func rerunFlags(tick time.Time) []string { return []string{"--tick", exactTime(tick), "--force"} }
 
+// exactTime formats a time in UTC with its fraction of a second, which a command needs to identify a tick.
 func exactTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

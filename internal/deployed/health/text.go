@@ -29,7 +29,8 @@ func (k Kind) String() string {
 	}[k]
 }
 
-// Label returns a short name for the entry, such as "work left".
+// Label returns a short name for the entry, such as "work left". Missed ticks that an operator has skipped get the
+// label of a gap.
 func (e Entry) Label() string {
 	if e.Missed.waived { // the lock item shows these ticks as a gap
 		return KindGap.String()
@@ -56,9 +57,9 @@ func (e Entry) Text() string {
 		return fmt.Sprintf("no run covered the time from %s to %s", formatTime(e.Since), formatTime(e.Last))
 	case KindIgnoredError:
 		if e.Ignored.AfterCommit {
-			return fmt.Sprintf("tick %s completed, but its handler failed after Commit: %s", formatTime(e.Last), excerpt(e.Ignored.Err))
+			return fmt.Sprintf("tick %s completed, but its handler failed after Commit: %s", formatTime(e.Last), markTruncated(e.Ignored.Err))
 		}
-		return fmt.Sprintf("tick %s completed, but its handler ignored an error of its loop: %s", formatTime(e.Last), excerpt(e.Ignored.Err))
+		return fmt.Sprintf("tick %s completed, but its handler ignored an error of its loop: %s", formatTime(e.Last), markTruncated(e.Ignored.Err))
 	case KindSkippedItems:
 		return e.skipsText()
 	default:
@@ -154,6 +155,8 @@ func (e Entry) Advice() string {
 	return strings.Join(append(sentences, e.adviceOfKind()), " ")
 }
 
+// adviceOfKind returns the part of the advice that depends on the entry's kind. It ends with a colon, because
+// the command follows.
 func (e Entry) adviceOfKind() string {
 	switch e.Kind {
 	case KindUnfinished:

@@ -35,8 +35,8 @@ func (m missedTick) delivers(tick time.Time) bool {
 // A tickList is sorted by due time.
 type tickList []missedTick
 
-// search returns the index of the newest due time up to a time, or -1.
-func (l tickList) search(at time.Time) int {
+// lastIndexUpTo returns the index of the newest due time up to a time, or -1.
+func (l tickList) lastIndexUpTo(at time.Time) int {
 	i, exact := slices.BinarySearchFunc(l, at, func(m missedTick, at time.Time) int { return m.due.Compare(at) })
 	if exact {
 		return i
@@ -44,11 +44,11 @@ func (l tickList) search(at time.Time) int {
 	return i - 1
 }
 
-// find returns the index of the due time that a tick covers, or -1.
-func (l tickList) find(tick time.Time) int {
+// indexCoveredBy returns the index of the due time that a tick covers, or -1.
+func (l tickList) indexCoveredBy(tick time.Time) int {
 	// A tick can precede its due time by up to a minute, so the search starts that much later. Two due
 	// times in that minute can follow the tick, so three are candidates.
-	newest := l.search(tick.Add(time.Minute))
+	newest := l.lastIndexUpTo(tick.Add(time.Minute))
 	for i := newest; i >= max(newest-2, 0); i-- {
 		if l[i].times.covers(tick, l[i].due) {
 			return i
@@ -57,19 +57,19 @@ func (l tickList) find(tick time.Time) int {
 	return -1
 }
 
-// index returns the index of the entry for the same due time as m, or -1. The entry may have another
-// timetable, so the times match if they are in the same minute, or differ by no more than [timetable.early].
-func (l tickList) index(m missedTick) int {
-	newest := l.search(m.due.Add(time.Minute))
-	for i := newest; i >= max(newest-2, 0); i-- { // the same candidates as in find
-		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= m.times.early() {
+// indexOfSameDue returns the index of the entry for the same due time as m, or -1. The entry may have another
+// timetable, so the times match if they are in the same minute, or differ by no more than [timetable.earlyMargin].
+func (l tickList) indexOfSameDue(m missedTick) int {
+	newest := l.lastIndexUpTo(m.due.Add(time.Minute))
+	for i := newest; i >= max(newest-2, 0); i-- { // the same candidates as in indexCoveredBy
+		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= m.times.earlyMargin() {
 			return i
 		}
 	}
 	return -1
 }
 
-// with returns a list with more due times.
+// with returns a list that also has the given due times, in order. It does not remove duplicates.
 func (l tickList) with(more ...missedTick) tickList {
 	if len(more) == 0 {
 		return l
@@ -79,9 +79,9 @@ func (l tickList) with(more ...missedTick) tickList {
 	return l
 }
 
-// without removes the due time that a completed tick covers.
+// without removes the due time that a completed tick covers, if the list has it. It reuses the list's array.
 func (l tickList) without(completed time.Time) tickList {
-	if i := l.find(completed); i >= 0 {
+	if i := l.indexCoveredBy(completed); i >= 0 {
 		return slices.Delete(l, i, i+1)
 	}
 	return l
@@ -90,19 +90,20 @@ func (l tickList) without(completed time.Time) tickList {
 // withoutDelivered is like without, but also requires that the tick is the delivery of that due time; see
 // [missedTick.delivers]. Use it for a tick that may come from a schedule.
 func (l tickList) withoutDelivered(completed time.Time) tickList {
-	if i := l.find(completed); i >= 0 && l[i].delivers(completed) {
+	if i := l.indexCoveredBy(completed); i >= 0 && l[i].delivers(completed) {
 		return slices.Delete(l, i, i+1)
 	}
 	return l
 }
 
-// ranges joins consecutive due times that have the same evidence; see [MissedTicks.continuesWith].
+// ranges joins consecutive due times that have the same evidence; see [MissedTicks.continuesWith]. A range has
+// the latest passed time of its ticks, and lacks a retry if any of them does.
 func (l tickList) ranges() (all []MissedTicks) {
 	for _, m := range l {
 		if last := len(all) - 1; last >= 0 && all[last].continuesWith(m) {
 			all[last].Last = m.due
 			all[last].Count++
-			all[last].passed = later(all[last].passed, m.passed)
+			all[last].passed = latest(all[last].passed, m.passed)
 			all[last].retryMissing = all[last].retryMissing || m.retryMissing
 			continue
 		}

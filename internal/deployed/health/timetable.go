@@ -21,6 +21,7 @@ type timetable struct {
 
 // timetableOf returns the timetable for the fingerprint of a schedule. It is never due if the schedule
 // is disabled or invalid.
+// A rule with a rate of one minute is due at the start of each minute, and so does not count as a rate.
 func timetableOf(fingerprint string, rule bool) *timetable {
 	s := overdue.ParseFingerprint(fingerprint)
 	t := &timetable{Schedule: s, fingerprint: fingerprint, rule: rule}
@@ -32,7 +33,8 @@ func timetableOf(fingerprint string, rule bool) *timetable {
 	return t
 }
 
-// from returns a copy of a rate that is due at the given tick. It returns any other timetable unchanged.
+// from returns a copy of a rate, shifted so that it is due at the given tick. It returns any other
+// timetable unchanged.
 func (t *timetable) from(tick time.Time) *timetable {
 	if t.every == 0 {
 		return t
@@ -42,16 +44,16 @@ func (t *timetable) from(tick time.Time) *timetable {
 	return &shifted
 }
 
-// early is how long a tick can precede its due time: up to a minute for a rate, and zero otherwise. The due
+// earlyMargin is how long a tick can precede its due time: up to a minute for a rate, and zero otherwise. The due
 // times of a rate are counted from one delivered tick, which may have been later in its minute than the
 // others.
-func (t *timetable) early() time.Duration { return min(t.every/2, time.Minute) }
+func (t *timetable) earlyMargin() time.Duration { return min(t.every/2, time.Minute) }
 
-// aligned reports whether two ticks of a rate are a whole number of intervals apart, within [timetable.early].
+// aligned reports whether two ticks of a rate are a whole number of intervals apart, within [timetable.earlyMargin].
 // The timetable must be a rate.
 func (t *timetable) aligned(a, b time.Time) bool {
 	remainder := a.Sub(b).Abs() % t.every
-	return min(remainder, t.every-remainder) <= t.early()
+	return min(remainder, t.every-remainder) <= t.earlyMargin()
 }
 
 // covers reports whether a tick belongs to a due time: it is at or after that time and before the next one,
@@ -60,7 +62,7 @@ func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
 		return sameMinute(tick, due)
 	}
-	at := tick.Add(t.early())
+	at := tick.Add(t.earlyMargin())
 	next := t.from(due).Next(due)
 	beforeNext := next.IsZero() || at.Before(next)
 	reachesDue := !at.Before(due)
@@ -86,9 +88,9 @@ func (t *timetable) expand(first, last time.Time, limit int) (ticks tickList) {
 	return ticks
 }
 
-// locate returns the due time of a scheduled tick. If no due time precedes the tick within [lateRule], the
+// dueTimeOf returns the due time of a scheduled tick. If no due time precedes the tick within [lateRule], the
 // tick comes from another schedule. It is then its own due time, with an empty timetable.
-func (t *timetable) locate(tick time.Time) missedTick {
+func (t *timetable) dueTimeOf(tick time.Time) missedTick {
 	if due := t.from(tick).Last(tick); !due.IsZero() && tick.Sub(due) < lateRule {
 		return missedTick{due: due, times: t}
 	}

@@ -10,12 +10,12 @@ import (
 func LastStart(s control.State) time.Time {
 	last := LastRun(s).Started
 	for _, p := range s.Partitions {
-		last = later(last, LastRun(p.State).Started)
+		last = latest(last, LastRun(p.State).Started)
 	}
 	return last
 }
 
-// Unproven reports whether a job's current code may take no lock: its configuration does not prove
+// Unproven reports whether a job's current code might not acquire the lock: its configuration does not prove
 // that it does, and no run has acquired the lock since the last deployment.
 func Unproven(j Job, s control.State) bool {
 	last := LastStart(s)

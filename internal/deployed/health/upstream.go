@@ -61,7 +61,7 @@ func (p *Pipeline) Complete(r Report) Report {
 		r.Unread = cmp.Or(r.Unread, up.Unread)
 		if spec.Schedule == "" { // the job has the due times of its upstream jobs
 			r.times = cmp.Or(r.times, up.times)
-			r.changed = later(r.changed, up.changed)
+			r.changed = latest(r.changed, up.changed)
 		}
 	}
 	tick, dueTimeKnown := r.nextTick(upstream, p.Now)
@@ -90,7 +90,8 @@ func (p *Pipeline) Complete(r Report) Report {
 	return r
 }
 
-// upstream returns the completed report of an upstream job.
+// upstream returns the completed report of an upstream job, and caches it. An unknown job gets a report that
+// is marked as missing.
 func (p *Pipeline) upstream(name string) Report {
 	if r, ok := p.known[name]; ok {
 		return r
@@ -102,15 +103,16 @@ func (p *Pipeline) upstream(name string) Report {
 	if p.known == nil {
 		p.known = map[string]Report{}
 	}
-	p.known[name] = r // an installation can contain a cycle, which ends here
+	p.known[name] = r // cache it before the recursion, so that a cycle of jobs ends
 	r = p.Complete(r)
 	p.known[name] = r
 	return r
 }
 
-// waitingFor describes the wait for the awaited jobs. If they are waiting too, the text says for what only for
-// awaited[followed]. It also skips to the end of a long path, so that its length does not depend on the size
-// of the pipeline.
+// waitingFor describes the wait for the awaited jobs, as in "is waiting for A, which is running; and for B,
+// which is also waiting". Only awaited[followed] is described with the jobs that it waits for in turn. If that
+// description is long, it names only the end of the path, so that its length does not depend on the size of
+// the pipeline.
 func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	const maxText = 500
 	w := &Waiting{Tick: tick}
@@ -135,12 +137,12 @@ func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	return w
 }
 
-// nextTick returns the oldest uncompleted tick that is due, or zero if no tick is due yet. If the due times
-// are unknown, it returns the result of [Report.startedUpstream] instead. isDue is true only for a tick from
-// the first case.
+// nextTick returns the oldest uncompleted tick that is due, and true. It returns zero and false if that tick is
+// in the future. If the due times are unknown, or the job has no time to count them from, it returns the newest
+// tick that an upstream job has started, and false.
 func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, isDue bool) {
 	started := r.startedUpstream(upstream)
-	if r.times == nil || later(r.Done, r.Since).IsZero() {
+	if r.times == nil || latest(r.Done, r.Since).IsZero() {
 		return started, false
 	}
 	watch := *r.times
@@ -166,7 +168,7 @@ func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, isDu
 func (r Report) startedUpstream(upstream []Report) (started time.Time) {
 	for _, up := range upstream {
 		if up.Waiting != nil {
-			started = later(started, up.Waiting.Tick)
+			started = latest(started, up.Waiting.Tick)
 		}
 		started = latest(started, up.Lock.Pending, LastRun(up.Lock).Tick)
 	}
@@ -174,7 +176,7 @@ func (r Report) startedUpstream(upstream []Report) (started time.Time) {
 	if hasOwnSchedule && !started.IsZero() {
 		started = r.times.Schedule.Last(started)
 	}
-	if !started.After(later(r.Done, r.Since)) {
+	if !started.After(latest(r.Done, r.Since)) {
 		return time.Time{}
 	}
 	return started
@@ -216,7 +218,8 @@ func (r Report) activity() string {
 	return "has not started the tick"
 }
 
-// dueTimes returns a watch of the job's own schedule, or nil. A rate schedule counts from the known tick.
+// dueTimes returns a watch of the job's own schedule, or nil if it has no valid schedule. A rate schedule counts
+// from the known tick.
 func dueTimes(j Job, known time.Time) *overdue.Watch {
 	times, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
 	if err != nil {
@@ -225,11 +228,5 @@ func dueTimes(j Job, known time.Time) *overdue.Watch {
 	return &overdue.Watch{Schedule: times.From(known), Delivered: known}
 }
 
+// latest returns the newest of one or more times.
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}

@@ -11,7 +11,8 @@ import (
 // This file records the ticks that an operator skips with `progress --skip`, for a job that does not catch
 // up. The lock item's gap has only a period, but each tick needs its own run, and the schedule can change.
 
-// skippedPeriod returns the lock item's gap if an operator's skip has completed the last tick.
+// skippedPeriod returns the lock item's gap, and whether an operator's skip has completed the last tick. Only
+// the gap of such a skip reaches the last completed tick. Ignore the gap if found is false.
 func skippedPeriod(s control.State) (_ control.Gap, found bool) {
 	g, found := gapOf(s)
 	reachesLastTick := !g.To.Before(s.Tick)
@@ -24,17 +25,17 @@ func skippedPeriod(s control.State) (_ control.Gap, found bool) {
 func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.Watched) (ticks tickList) {
 	times, phaseKnown := l.timesInGap(gap, lock)
 	if phaseKnown && hasStart(gap.From) && times.fingerprint == watched.Rhythm {
-		ticks = times.between(later(gap.From.Add(times.early()), trackedSince(watched)), gap.To)
+		ticks = times.between(latest(gap.From.Add(times.earlyMargin()), trackedSince(watched)), gap.To)
 	}
 	run := lock.Prev
 	if failedRun(run) == "" || !inGap(gap, run.Tick) {
 		return ticks
 	}
-	if i := ticks.find(run.Tick); i >= 0 {
+	if i := ticks.indexCoveredBy(run.Tick); i >= 0 {
 		ticks[i].cause = CauseFailed
 		return ticks
 	}
-	failed := l.times.locate(run.Tick)
+	failed := l.times.dueTimeOf(run.Tick)
 	failed.cause = CauseFailed
 	return ticks.with(failed)
 }
@@ -42,7 +43,7 @@ func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.W
 // timesInGap returns the timetable of a skipped period. An operator can skip up to any time, so the phase
 // of a rate is known only if the period's start agrees with its end, or with the tick of a run in it.
 func (l *ledger) timesInGap(gap control.Gap, lock control.State) (_ *timetable, phaseKnown bool) {
-	if l.times.every == 0 || l.times.aligned(gap.From, gap.To) {
+	if l.times.every == 0 || l.times.aligned(gap.From, gap.To) { // only a rate has a phase
 		return l.times.from(gap.To), true
 	}
 	tick := LastRun(lock).Tick
@@ -68,13 +69,13 @@ func (l *ledger) restoreSkipped(lock control.State, watched history.Watched, now
 	if !phaseKnown {
 		return
 	}
-	after := latest(gap.From.Add(l.times.early()), trackedSince(watched), now.Add(-MissedRetention))
-	gap.To = gap.To.Add(l.times.early()) // the last skipped tick can precede its due time
+	after := latest(gap.From.Add(l.times.earlyMargin()), trackedSince(watched), now.Add(-MissedRetention))
+	gap.To = gap.To.Add(l.times.earlyMargin()) // the last skipped tick can precede its due time
 	l.add(l.times.from(rerun).between(after, gap.To))
 	l.waive(gap, now)
 }
 
-// waive marks the recorded ticks of a skipped period, and starts their retention.
+// waive marks the open ticks of a period as skipped by an operator, and starts their retention.
 func (l *ledger) waive(g control.Gap, now time.Time) {
 	for i, m := range l.ticks {
 		if m.passed.IsZero() && inGap(g, m.due) {
