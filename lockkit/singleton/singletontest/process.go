@@ -48,7 +48,7 @@ func (w *World) Process() *Process {
 // opts override them.
 func (p *Process) Client(opts ...func(*dynamodb.Options)) *dynamodb.Client {
 	return p.w.DB.Client(append([]func(*dynamodb.Options){func(o *dynamodb.Options) {
-		o.HTTPClient = connection{process: p, read: dynamoRequest, send: p.w.DB.Do}
+		o.HTTPClient = connection{process: p, read: dynamoRequest, send: p.w.DB.Do, grace: dynamoGrace}
 	}}, opts...)...)
 }
 

@@ -11,6 +11,9 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // Request is one request that a process sent.
@@ -32,7 +35,15 @@ type connection struct {
 	process *Process
 	read    func(*http.Request) (Request, error)
 	send    func(*http.Request) (*http.Response, error)
+	grace   time.Duration // how long a detached request outlives its context
 }
+
+const (
+	// dynamoGrace is short, because the database needs no virtual time unless a fault delays it.
+	dynamoGrace = time.Millisecond
+	// httpGrace is long, so that a slow server still applies the late write of a stalled run.
+	httpGrace = job.MaxTimeout
+)
 
 // errBroken simulates a lost connection.
 var errBroken = errors.New("singletontest: connection reset by peer")
@@ -94,9 +105,13 @@ func (x connection) sendAndDiscard(req *http.Request) {
 	}
 }
 
-// sendDetached sends a request even if its context is canceled.
+// sendDetached sends a request even if its context is canceled. The cancellation takes effect after
+// the grace period, because a request that gets no response would otherwise block forever.
 func (x connection) sendDetached(req *http.Request) (*http.Response, error) {
-	return x.send(req.WithContext(context.WithoutCancel(req.Context())))
+	detached, cancel := context.WithCancel(context.WithoutCancel(req.Context()))
+	stop := context.AfterFunc(req.Context(), func() { time.AfterFunc(x.grace, cancel) })
+	defer stop()
+	return x.send(req.WithContext(detached))
 }
 
 // receive returns the response unless the process is dead or the request is canceled.
@@ -118,7 +133,7 @@ func (x connection) receive(req *http.Request, resp *http.Response, err error) (
 // counted and subject to faults, like DynamoDB requests. Real sockets do not work on virtual
 // time, so the base transport is usually a [Server].
 func (p *Process) Transport(base http.RoundTripper) http.RoundTripper {
-	return connection{process: p, read: httpRequest, send: base.RoundTrip}
+	return connection{process: p, read: httpRequest, send: base.RoundTrip, grace: httpGrace}
 }
 
 // Server returns an in-memory transport that sends requests for any host to the handler. A panic
