@@ -61,7 +61,7 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	l.applyLock(r.Lock, r.watched, r.Done, r.at)
 	if ticks := r.unrecordedTicks(&l); len(ticks) > 0 {
 		// A tick that is not on the schedule counts only if the history shows that a trigger delivered it.
-		offSchedule := func(m missedTick) bool { return m.times.fingerprint == "" }
+		offSchedule := func(m missedTick) bool { return l.times.dueTimeOf(m.due).times != l.times }
 		ticks = slices.DeleteFunc(ticks, offSchedule)
 		forgetGuessedPauses(ticks)
 		span := interval{since: r.Done, end: r.retryCutoff(), times: l.times, watched: r.watched, now: r.at}

@@ -156,7 +156,7 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 		}
 		return ticks
 	}
-	m := v.times.dueTimeOf(v.correctSlip(tick))
+	m := v.times.dueTimeOfRun(v.correctSlip(tick), v.watched)
 	inside := m.due.After(v.since.Add(m.times.earlyMargin())) && !tick.After(v.end)
 	listed := ticks.indexOfSameDue(m) >= 0 // possibly under another schedule
 	if !scheduled || !inside || listed {

@@ -59,10 +59,15 @@ func (l tickList) indexCoveredBy(tick time.Time) int {
 
 // indexOfSameDue returns the index of the entry for the same due time as m, or -1. The entry may have another
 // timetable, so the times match if they are in the same minute, or differ by no more than [timetable.earlyMargin].
+// If m has no schedule, the entry's margin applies.
 func (l tickList) indexOfSameDue(m missedTick) int {
 	newest := l.lastIndexUpTo(m.due.Add(time.Minute))
 	for i := newest; i >= max(newest-2, 0); i-- { // the same candidates as in indexCoveredBy
-		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= m.times.earlyMargin() {
+		margin := m.times.earlyMargin()
+		if m.times.fingerprint == "" {
+			margin = l[i].times.earlyMargin()
+		}
+		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= margin {
 			return i
 		}
 	}

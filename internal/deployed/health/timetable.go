@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/schedule"
 )
@@ -57,10 +58,11 @@ func (t *timetable) aligned(a, b time.Time) bool {
 }
 
 // covers reports whether a tick belongs to a due time: it is at or after that time and before the next one,
-// allowing for an early tick. Without a schedule, both must be in one minute.
+// allowing for an early tick. Without a schedule, both must be in one minute, or the tick must be only seconds early.
 func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
-		return sameMinute(tick, due)
+		slightlyEarly := tick.Before(due) && due.Sub(tick) < 30*time.Second // due can be a delivery in the next minute
+		return sameMinute(tick, due) || slightlyEarly
 	}
 	at := tick.Add(t.earlyMargin())
 	next := t.from(due).Next(due)
@@ -95,4 +97,15 @@ func (t *timetable) dueTimeOf(tick time.Time) missedTick {
 		return missedTick{due: due, times: t}
 	}
 	return missedTick{due: tick, times: &timetable{}}
+}
+
+// dueTimeOfRun is like dueTimeOf, but a tick that precedes the current rate gets an empty timetable. Any tick fits a
+// rate, but the earlier schedule may have fired every minute, and the rate would merge such neighboring ticks.
+func (t *timetable) dueTimeOfRun(tick time.Time, watched history.Watched) missedTick {
+	// Each of these times can also advance without an edit; see [Watched].
+	precedesSchedule := tick.Before(watched.Changed) && tick.Before(watched.Tracked)
+	if t.every > 0 && precedesSchedule {
+		return missedTick{due: tick, times: &timetable{}}
+	}
+	return t.dueTimeOf(tick)
 }

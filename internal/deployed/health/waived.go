@@ -35,7 +35,7 @@ func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.W
 		ticks[i].cause = CauseFailed
 		return ticks
 	}
-	failed := l.times.dueTimeOf(run.Tick)
+	failed := l.times.dueTimeOfRun(run.Tick, watched)
 	failed.cause = CauseFailed
 	return ticks.with(failed)
 }
