@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
@@ -108,7 +109,9 @@ func TestNoAlertForSkippedItemsThatRetryHasHandled(t *testing.T) {
 	afterFirstTick(t, hourlyLoop(), func(s *simulation.Installation, f *simulation.Function) {
 		f.BadItem = func(int) bool { return true }
 		s.HoldEvents = true
+		s.Settle()
 		time.Sleep(time.Until(s.NextDue(f, time.Now())) + 10*time.Second) // after the run, but before the check
+		synctest.Wait()
 		f.BadItem = nil
 		s.Want(exitOK, "run export --tick 03:00 --skipped --yes")
 		s.HoldEvents = false
