@@ -116,6 +116,21 @@ func TestForcedRangeRunsMissedTicksOfEarlierSchedule(t *testing.T) {
 	})
 }
 
+// An alert keeps its command after the entry has expired.
+func TestForcedRangeRunsExpiredTicksOfEarlierSchedule(t *testing.T) {
+	weekly := &simulation.Function{Schedule: "cron(0 2 ? * MON *)"}
+	afterFirstTick(t, weekly, func(s *simulation.Installation, f *simulation.Function) {
+		f.Fails = true
+		s.PassTicks(f, 2)
+		f.Fails = false
+		s.Reschedule(f, "cron(0 1 ? * MON *)")
+		s.PassTicks(f, 6)
+		s.Want(exitOK, "why export", "Nothing to do.")
+		s.Want(exitOK, "run export --from 2000-01-10T02:00:00Z --to 2000-01-17T02:00:00Z --force", "2 ticks")
+		wantDoneOnce(s, f)
+	})
+}
+
 func TestForcePromptSaysToCheckLogOfTickWithoutRun(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		f := s.Deploy(&simulation.Function{Name: "export", Schedule: simulation.Hourly})

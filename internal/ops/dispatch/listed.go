@@ -95,13 +95,14 @@ func (l Listed) Requires(p health.Prerequisite) bool {
 }
 
 // RangeTicks returns a job's ticks in the inclusive range, oldest first. A range within one entry of missed
-// ticks gets that entry's ticks, because the job's schedule may have changed since they were due.
+// ticks gets that entry's ticks, because the job's schedule may have changed since they were due. That also
+// applies to an expired entry, because an alert still has its command.
 func RangeTicks(ctx context.Context, c *operator.Client, j health.Job, from, to time.Time) ([]time.Time, error) {
 	if j.CatchesUp() {
 		return c.Ticks(ctx, j, from, to)
 	}
 	r, _ := c.Report(ctx, j) // Ticks reports the error
-	for _, e := range r.Unfinished().All() {
+	for _, e := range slices.Concat(r.Unfinished().All(), r.ExpiredMissed()) {
 		// The entry includes times up to its schedule's next due time, when another schedule may apply.
 		if !e.Includes(from) || !e.Includes(to) || to.Sub(e.Last) >= time.Minute {
 			continue
