@@ -8,9 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // TestAdviceProperties draws an incident, and runs the commands that why and the alerts print. The operator
@@ -238,7 +241,7 @@ func (o *onCall) followAlert(m simulation.Message) {
 		switch {
 		case strings.HasPrefix(line, "If NEW_JOB replaces"): // no plan renames its job
 			return
-		case step.has("--skipped") && slices.Contains(o.remedies, step.Command): // a second retry must be rejected
+		case step.has("--skipped") && o.skipsHandled(step, m.At): // the retry must be rejected
 			o.run(step, exitFailed)
 			text = ""
 		case step.isRemedy():
@@ -254,6 +257,25 @@ func (o *onCall) followAlert(m simulation.Message) {
 			text += line
 		}
 	}
+}
+
+// skipsHandled reports whether the items that an alert's step would retry have been handled since the alert.
+// Either the operator has run that command, or the whole tick has completed again, as it does if the observer
+// restarts it after the deletion of its lock.
+func (o *onCall) skipsHandled(step adviceStep, alerted time.Time) bool {
+	if slices.Contains(o.remedies, step.Command) {
+		return true
+	}
+	words := simulation.Words(step.Command)
+	tick, err := time.Parse(time.RFC3339, words[slices.Index(words, "--tick")+1])
+	o.Must(err)
+	entries, err := o.client.History.List(o.Context(), o.lock, history.Query{From: tick, To: tick})
+	o.Must(err)
+	return slices.ContainsFunc(entries, func(e history.Entry) bool {
+		run, _ := e.Detail.(events.RunEnded)
+		completedAgain := run.Outcome == string(singleton.Completed) && run.At.After(alerted)
+		return completedAgain && len(run.Skipped) == 0
+	})
 }
 
 // promptWarns declines a forced run, and reports whether its prompt said that the work needs no run.
