@@ -152,3 +152,30 @@ func TestRunDueOmitsTickThatDeletedLockMayHaveCompleted(t *testing.T) {
 		wantDoneOnce(s, f)
 	})
 }
+
+func TestWhySuggestsNoRunForTickBeforeItsScheduleAfterLockDeletion(t *testing.T) {
+	for name, change := range map[string]func(*simulation.Installation, *simulation.Function){
+		"bypass": func(s *simulation.Installation, f *simulation.Function) {
+			f.Bypass = true
+			s.Deploy(f)
+			s.PassTicks(f, 1)
+			f.Bypass = false
+			s.Deploy(f)
+		},
+		"schedule edit": func(s *simulation.Installation, f *simulation.Function) {
+			s.Reschedule(f, "cron(10 2 * * ? *)")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterFirstTick(t, &simulation.Function{Schedule: simulation.Nightly}, func(s *simulation.Installation, f *simulation.Function) {
+				change(s, f)
+				s.DeleteLock(f)
+				s.Pass(12 * time.Minute)
+				out := s.Want(exitFailed, "why export", "may never have been due", "Wait for its next tick").Stdout
+				if strings.Contains(out, "run export") {
+					s.Errorf("why prints a run command:\n%s", out)
+				}
+			})
+		})
+	}
+}

@@ -173,9 +173,12 @@ func (f *Facts) predatesAdoption() bool {
 	return f.unrecorded() && mayBeEarlier
 }
 
-// wasJobAtTick reports whether the lock item proves that the function was a job before the tick: its last
-// completed tick is earlier. Without a completed tick, the last run's tick counts.
+// wasJobAtTick reports whether the records prove that the function was a job before the tick: its last
+// completed tick is earlier. Without a completed tick, the last run's tick or a run in the history counts.
 func (f *Facts) wasJobAtTick() bool {
+	if f.RanEarlier {
+		return true
+	}
 	known := cmp.Or(f.State.Tick, health.LastRun(f.State).Tick)
 	return !known.IsZero() && known.Before(f.Tick)
 }
