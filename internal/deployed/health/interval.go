@@ -24,6 +24,7 @@ type interval struct {
 	times      *timetable
 	watched    history.Watched
 	now        time.Time
+	crowded    crowdedTicks // set by explain
 }
 
 // intervalQueries returns queries for the newest and the oldest 1,000 entries of a period. Full checks have
@@ -48,6 +49,8 @@ func trackedSince(watched history.Watched) time.Time { return latest(watched.Tra
 // explain returns the interval's missed ticks with their causes, given its due times. It adds the other
 // ticks that were delivered, as under another schedule, and removes those that the history shows as completed.
 func (v interval) explain(ticks tickList, records Records) tickList {
+	v.crowded = v.times.crowdedIn(records.History)
+	ticks = slices.DeleteFunc(ticks, v.crowded.replaces)
 	ticks, completed := v.withRuns(ticks, records.History)
 	if v.since.IsZero() {
 		ticks = v.withoutUnproven(ticks, completed)
@@ -150,13 +153,18 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 	rank := func(cause string) int { // a pause does not excuse a failed tick whose retry it rejects
 		return slices.Index([]string{"", CauseSkipped, CausePaused, CauseFailed}, cause)
 	}
-	if i := ticks.indexCoveredBy(v.correctSlip(tick)); i >= 0 {
+	crowded := v.crowded.has(tick) // such a tick belongs to no due time of a schedule
+	i := ticks.indexCoveredBy(v.correctSlip(tick))
+	if i >= 0 && (!crowded || ticks[i].times.fingerprint == "") {
 		if rank(cause) > rank(ticks[i].cause) {
 			ticks[i].cause = cause
 		}
 		return ticks
 	}
 	m := v.times.dueTimeOfRun(v.correctSlip(tick), v.watched)
+	if crowded {
+		m = missedTick{due: tick, times: &timetable{}}
+	}
 	inside := m.due.After(v.since.Add(m.times.earlyMargin())) && !tick.After(v.end)
 	listed := ticks.indexOfSameDue(m) >= 0 // possibly under another schedule
 	if !scheduled || !inside || listed {
@@ -193,7 +201,7 @@ func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickLis
 // The usual delay is that of the tick v.since. A slipped tick is less than 30 seconds later than usual.
 func (v interval) correctSlip(tick time.Time) time.Time {
 	times := v.times
-	if !times.rule || times.every > 0 || v.since.IsZero() {
+	if !times.rule || times.every > 0 || v.since.IsZero() || v.crowded.has(tick) {
 		return tick
 	}
 	earlier := tick.Add(-time.Minute)

@@ -68,3 +68,47 @@ func TestFailedRunBeforeScheduleEditIncludesOnlyItsTick(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryMinuteEditKeepsFailedTicks(t *testing.T) {
+	const sparseCron = "cron(0/20 * * * ? *) "
+	at := func(minute int) time.Time { return minuteAt(minute).Add(8 * time.Second) }
+	for name, c := range map[string]struct {
+		schedule         string // as of the last check
+		changed          int    // the minute in which a check first saw it
+		since, completed int
+		failed           []int
+	}{
+		"unseen edit of a rate":               {"rate(5 minutes) ", 0, 15, 24, []int{20, 21, 22, 23}},
+		"unseen edit of a rate, out of phase": {"rate(5 minutes) ", 0, 15, 23, []int{20, 21, 22}},
+		"unseen edit of a rate, one failure":  {"rate(5 minutes) ", 0, 15, 17, []int{16}},
+		"unseen edit of a rate, lost ticks":   {"rate(5 minutes) ", 0, 10, 19, []int{16}},
+		"unseen edit of a cron schedule":      {sparseCron, 0, 1, 24, []int{20, 21, 22, 23}},
+		"edit to a cron schedule":             {sparseCron, 25, 18, 40, []int{19, 20, 21, 22, 23, 24}},
+		"failure after a completed due time":  {sparseCron, 25, 20, 40, []int{21}},
+		"completion after a failed due time":  {sparseCron, 25, 19, 21, []int{20}},
+	} {
+		run := func(minute int, outcome string) events.RunEnded {
+			return events.RunEnded{Header: events.Header{Tick: at(minute)}, Outcome: outcome, TickSource: events.KindRule}
+		}
+		completion := run(c.completed, "completed")
+		completion.Since = at(c.since)
+		entries := []history.Entry{{Detail: run(c.since, "completed")}}
+		var want []time.Time
+		for _, minute := range c.failed {
+			entries = append(entries, history.Entry{Detail: run(minute, "failed")})
+			want = append(want, at(minute))
+		}
+		entries = append(entries, history.Entry{Detail: completion})
+		changed := minuteAt(c.changed)
+		watched := history.Watched{Rhythm: c.schedule, Changed: changed, Since: changed, Tracked: changed}
+		e, _ := EvidenceOf(completion)
+		now := minuteAt(41)
+		for _, order := range []string{"oldest first", "newest first"} {
+			got := readLedger(e.Apply(Ledger{}, watched, Records{History: entries}, now), watched, true, now).ticks
+			if !slices.EqualFunc(got, want, func(m missedTick, tick time.Time) bool { return m.due.Equal(tick) && m.cause == CauseFailed }) {
+				t.Errorf("%s, %s: got %v, want the failed ticks of minutes %v", name, order, got.ranges(), c.failed)
+			}
+			slices.Reverse(entries)
+		}
+	}
+}
