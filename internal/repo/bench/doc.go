@@ -18,6 +18,10 @@
 // SQL pages use real time and need an idle machine. Size, init time, CPU and memory have no goal.
 // The cost of adoption at a cold start is measured only on Linux.
 //
+// The cost of adoption compares the medians of 50 cold starts and 1,000 warm invocations, with and
+// without solotick. The layer loads the root certificates while the runtime starts, so it adds more
+// time on a single core.
+//
 // The fleet runs the real observer on virtual time, with AWS's default quotas, 75 ms per request to
 // the control plane and 5 ms per request to DynamoDB. It does not measure the observer's CPU time.
 //

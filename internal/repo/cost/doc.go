@@ -6,4 +6,17 @@
 //
 // The tables assume a lock item under 1 KB. A stored error or a pause can exceed that size if the
 // job's name is longer than 23 bytes, or 32 bytes without CatchUp and ExpectedInterval.
+//
+// # Assumptions
+//
+// The monthly cost per job ignores free tiers, and assumes the following:
+//
+//   - The observer takes 10 ms per event or check, with 256 MB on x86_64. If it takes 50 ms, add $0.004.
+//   - The history keeps 14 days of runs, at $0.45 per GB-month including backups.
+//   - Logs cost $0.50 per GB, plus three months of storage at $0.03 per GB-month.
+//
+// # Occasional charges
+//
+// An alert costs one event and about four writes. The lock table's alarm uses an additional metric,
+// which CloudWatch bills only for hours with failures.
 package cost
