@@ -135,17 +135,23 @@ func (r Report) withProblems() Report {
 	// A long job's unfinished tick overrides the result from the schedule. It is overdue only after its
 	// FinishWithin period, and even if the schedule is disabled.
 	if lock.Chain != nil {
-		r.Overdue = time.Time{}
-		deadline := lock.OverdueAt()
-		pastDeadline := !deadline.IsZero() && !r.at.Before(deadline)
-		if pastDeadline || r.Phase == phase.OutOfTime {
-			r.Overdue = firstAttempted(j, lock)
-		}
+		r.Overdue = r.overdueByDeadline()
 	}
 	if !r.Overdue.IsZero() {
 		r.Cause = cmp.Or(j.Problem, overdueCause(r, r.at))
 	}
 	return r
+}
+
+// overdueByDeadline returns the overdue tick of a long job that has an unfinished tick. It returns zero until
+// the job's FinishWithin period has ended.
+func (r Report) overdueByDeadline() time.Time {
+	deadline := r.Lock.OverdueAt()
+	pastDeadline := !deadline.IsZero() && !r.at.Before(deadline)
+	if pastDeadline || r.Phase == phase.OutOfTime {
+		return firstAttempted(r.job, r.Lock)
+	}
+	return time.Time{}
 }
 
 // failureSkipped reports whether an operator has skipped the tick of the job's last run, after that run.
@@ -158,14 +164,18 @@ func (r Report) failureSkipped() bool {
 	if !found || !idle {
 		return false
 	}
-	skipTimeUnknown := r.watched.Edited.Before(skipped.To) // the observer has not recorded the skip yet
-	skippedAfterRun := !r.watched.Edited.Before(lastRun.Started)
+	skippedAt := r.watched.Edited                   // the operator's latest edit that the observer has recorded
+	skipTimeUnknown := skippedAt.Before(skipped.To) // that edit is too old to be this skip
+	skippedAfterRun := !skippedAt.Before(lastRun.Started)
 	return inGap(skipped, lastRun.Tick) && (skipTimeUnknown || skippedAfterRun)
 }
 
 // firstAttempted returns the tick to report for an overdue long job, usually its unfinished tick. Until
 // a run saves a cursor, however, each newer tick replaces that tick on the lock item. If the unfinished
 // tick is newer than the first attempt, the result is the uncompleted tick that was due at that attempt.
+//
+// For example, an hourly job has failed since its 10:00 tick, and the lock item now shows the 12:00 tick.
+// The result is 10:00.
 func firstAttempted(j Job, lock control.State) time.Time {
 	tick := lock.Chain.Tick
 	firstAttempt := lock.OverdueAt().Add(-j.Spec.FinishWithin)
@@ -198,10 +208,11 @@ func overdueBySchedule(j Job, done time.Time, watched history.Watched, delivered
 	if j.NeedsDelivered() && ofCurrentSchedule {
 		watch.Delivered = delivered
 	}
-	awaited := watch.Awaited()
+	awaited := watch.Awaited()                         // the next tick that the job must complete
 	withinDates := untilEnd(j, awaited).Equal(awaited) // the tick is not after the end date
 	if watch.Overdue(now) && withinDates {
 		late = awaited
 	}
-	return late, watch.Missed(now)
+	undelivered = watch.Missed(now)
+	return late, undelivered
 }

@@ -84,12 +84,14 @@ func (u Unit) problem(now time.Time) string {
 // the lock records no such attempt.
 func lastFailure(lock control.State, now time.Time) string {
 	holderDied := Holder(lock, now) == phase.Dead
+	// Only a run of an uncompleted tick is an attempt. A run without a tick is not.
+	isAttempt := func(run *control.Record) bool { return run.Tick.After(lock.Tick) }
 	switch {
-	case holderDied && lock.Run != nil && !lock.Run.Tick.After(lock.Tick):
-		return "" // the holder died in a completed tick or without a tick, so its run was not an attempt
+	case holderDied && lock.Run != nil && !isAttempt(lock.Run):
+		return ""
 	case holderDied:
 		return crashText(lock)
-	case lock.Prev != nil && lock.Prev.Tick.After(lock.Tick): // the previous run's tick is not completed
+	case lock.Prev != nil && isAttempt(lock.Prev):
 		return failedRun(lock.Prev)
 	}
 	return ""
@@ -132,10 +134,11 @@ func overdueCause(r Report, now time.Time) string {
 	return fmt.Sprintf("the last run started at %s and ended with outcome %s, but did not complete this tick", formatTime(last.Started), last.Outcome)
 }
 
-// unfinishedCause says why a started tick is overdue, and what happens next.
+// unfinishedCause says why a long job's unfinished tick is overdue, and what happens next. The lock must have
+// such a tick. An operator's skip or stop takes precedence, then failed attempts, and then a handler's wait.
 func unfinishedCause(r Report, now time.Time) string {
 	chain := r.Lock.Chain
-	problem := Worst(r.Lock, now).problem(now)
+	problem := Worst(r.Lock, now).problem(now) // "" unless attempts fail or never start
 	howItResumes := "it resumes at the next tick"
 	if r.Disabled {
 		howItResumes = "its schedule is off, so it waits for `solotick resume`"
@@ -145,6 +148,7 @@ func unfinishedCause(r Report, now time.Time) string {
 		periodOver = "its FinishWithin period allows no further attempt, and " + howItResumes
 	}
 	waitEnd := WaitUntil(r.Lock, now)
+	waiting := !waitEnd.IsZero()
 	observerContinues := Resumes(r.Lock, now)
 	switch {
 	case chain.Skipping:
@@ -155,9 +159,9 @@ func unfinishedCause(r Report, now time.Time) string {
 		return periodOver + "; " + problem
 	case problem != "":
 		return "the observer is still retrying it; " + problem
-	case !waitEnd.IsZero() && !observerContinues: // the function or the observer does not extend the period
+	case waiting && !observerContinues: // the function or the observer does not extend the period
 		return "its handler asked to wait until " + formatTime(waitEnd) + ", which is after its FinishWithin period; " + howItResumes + " after that time"
-	case !waitEnd.IsZero():
+	case waiting:
 		return "its handler asked to wait until " + formatTime(waitEnd) + ", and the observer continues it then"
 	case !observerContinues:
 		return periodOver
@@ -169,12 +173,11 @@ func unfinishedCause(r Report, now time.Time) string {
 	return fmt.Sprintf("it is still running after %d invocations, because each new tick or wait grants more time; if its cursor never ends, it runs until an operator pauses the job", chain.Invocations)
 }
 
-// Neglected reports whether the observer should have continued the unfinished tick by now. That is so if
-// every unfinished partition has been ready for longer than observerLag. If no partition is unfinished, the
-// job's own lock decides instead, so the loop always has a unit. A job without an unfinished tick is never
-// ready, and so is not neglected.
+// Neglected reports whether the observer should have continued the unfinished tick by now: every unit that the
+// job waits for has been ready for longer than observerLag. It is false for a job without an unfinished tick,
+// because such a job is never ready.
 func (r Report) Neglected(now time.Time) bool {
-	for _, u := range awaitedUnits(r.Lock, now) {
+	for _, u := range awaitedUnits(r.Lock, now) { // the unfinished partitions, or else the job's own lock
 		lastActive := latest(LastRun(u.State).Ended, u.State.Renewed, LastRun(r.Lock).Ended)
 		readySince := latest(lastActive, u.nextAttempt)
 		if u.Phase != phase.Ready || now.Sub(readySince) <= observerLag {

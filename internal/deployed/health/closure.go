@@ -70,9 +70,11 @@ func (all Closures) hide(e Entry) bool {
 	return slices.ContainsFunc(all, func(c Closure) bool { return c.hides(e) })
 }
 
-// hides reports whether the closure includes both ends of an entry, and is not older than its evidence. The
-// start also counts as included if the closure's Since is no later than the entry's, to within a second.
+// hides reports whether the closure includes the first and the last tick of an entry. It is false if the
+// entry's evidence arose after the closure, as when a later rerun fails.
 func (c Closure) hides(e Entry) bool {
+	// A schedule edit can move an entry's first tick, but not the start of its interval. The start therefore
+	// also counts as included if the closure's Since is no later than the entry's, to within a second.
 	includesSince := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
 	includesStart := includesSince || c.includes(e.First)
 	evidenceIsNewer := e.At.After(c.At)
@@ -120,8 +122,8 @@ func (r Report) closable(tick time.Time) bool {
 }
 
 // NewClosure returns the closure of the ticks from first to last. It ends the range early if its newest
-// ticks can still run, so that their failure is not hidden. It also sets Since, from the entries that
-// the closure hides.
+// ticks can still run, so that their failure is not hidden. Its Since is the earliest Since of the entries
+// that the whole range hides, or zero if they have none.
 func (r Report) NewClosure(first, last time.Time) Closure {
 	c := Closure{First: first, Last: last, At: r.at}
 	// A tick can be closed if it is the first of the range, completed, too old for a retry, or listed.
@@ -133,32 +135,38 @@ func (r Report) NewClosure(first, last time.Time) Closure {
 			c.Since = e.Since
 		}
 	}
-	if newestClosable.Before(last.Truncate(time.Minute)) {
+	newestTicksCanRun := newestClosable.Before(last.Truncate(time.Minute))
+	if newestTicksCanRun {
 		c.Last = newestClosable
 	}
 	return c
 }
 
 // RunningTick returns the tick of the run in progress, if a closure includes it. A closure does not stop that run.
+// Ignore the tick if found is false.
 func (r Report) RunningTick(c Closure) (_ time.Time, found bool) {
 	tick := LastRun(r.Lock).Tick
 	return tick, Holder(r.Lock, r.at) == phase.Live && c.includes(tick)
 }
 
-// RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. That is the tick of
-// a recent run that was not manual, or the end of the closed range if its last tick is recent and newer.
-// It reports false if there is no such tick after the last completed tick.
+// RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. It reports false if
+// there is no such tick after the last completed tick.
 //
 // Runs do not read closures, so only a skip or a later completion makes the lock reject that tick.
 // Call it after [Report.WithRuns] for the last run's tick, because only the history shows a manual run.
 func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
 	var newest time.Time
+	// Lambda may retry a recent run, unless that run was manual.
 	if run := r.retriedRun(r.at); run != nil && c.includes(run.Tick) && !r.onlyManual(run) {
 		newest = run.Tick
 	}
+	// The closure's last tick may also still arrive. Unless the run above has shown the second of that tick,
+	// assume the last second of the closed range.
 	lastMinute := c.Last.Truncate(time.Minute)
-	lastMayArrive := lastMinute.After(r.Lock.Tick) && c.Last.After(r.retryCutoff())
-	if lastMayArrive && newest.Before(lastMinute) { // the lock item does not show the second of that tick
+	lastUncompleted := lastMinute.After(r.Lock.Tick)
+	lastIsRecent := c.Last.After(r.retryCutoff())
+	secondUnknown := newest.Before(lastMinute)
+	if lastUncompleted && lastIsRecent && secondUnknown {
 		newest = c.end().Truncate(time.Second)
 	}
 	return newest, newest.After(r.Lock.Tick)

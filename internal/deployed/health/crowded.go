@@ -14,6 +14,8 @@ type crowdedTicks []time.Time
 
 // crowdedIn returns the crowded ticks of the recorded runs. For a cron schedule, they must be about a minute
 // apart, because a tick can otherwise be the late delivery of a due time that both schedules have.
+//
+// For an hourly cron schedule, runs of 10:00, 10:01 and 11:00 give 10:00 and 10:01. The list can repeat a tick.
 func (t *timetable) crowdedIn(entries []history.Entry) (crowded crowdedTicks) {
 	var delivered []time.Time
 	for _, entry := range entries {
@@ -28,7 +30,8 @@ func (t *timetable) crowdedIn(entries []history.Entry) (crowded crowdedTicks) {
 		if distance == 0 || sameMinute(earlier, later) { // both belong to one delivery
 			continue
 		}
-		sharesDueTime := t.covers(later, t.from(earlier).Last(earlier))
+		earlierDue := t.from(earlier).Last(earlier)
+		sharesDueTime := t.covers(later, earlierDue)
 		if sharesDueTime && (t.every > 0 || distance == time.Minute) {
 			crowded = append(crowded, earlier, later)
 		}
@@ -43,6 +46,8 @@ func (c crowdedTicks) has(tick time.Time) bool {
 
 // replaces reports whether a crowded tick looks like the delivery of a due time, and so is listed instead of it.
 func (c crowdedTicks) replaces(m missedTick) bool {
-	i, _ := slices.BinarySearchFunc(c, m.due.Add(-m.times.earlyMargin()), time.Time.Compare)
+	// Only the first crowded tick from the earliest possible delivery on is a candidate.
+	earliestDelivery := m.due.Add(-m.times.earlyMargin())
+	i, _ := slices.BinarySearchFunc(c, earliestDelivery, time.Time.Compare)
 	return i < len(c) && c[i].Sub(m.due) < lateRule && m.times.covers(c[i], m.due)
 }

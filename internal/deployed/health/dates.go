@@ -18,11 +18,10 @@ func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time
 	if !j.OutsideDates || j.Ends.IsZero() || now.Before(j.Ends) { // the schedule has not ended
 		return false
 	}
-	// Treat the schedule as enabled, and see whether the tick that it awaits was due before the end. That
-	// counts only if the observer still monitors the enabled schedule.
+	// Treat the schedule as enabled, and see whether the next tick to complete was due by the end date.
 	j.Disabled = false
 	watch, err := j.Entry().Watch()
-	if err != nil || watched.Rhythm != j.Entry().Fingerprint() {
+	if err != nil || watched.Rhythm != j.Entry().Fingerprint() { // the observer does not monitor it as enabled
 		return false
 	}
 	watch.Since = watched.Since
@@ -48,6 +47,9 @@ func (r Report) Lost() string { return r.job.Lost }
 // offState decides whether the job's trigger is off, from the deployment and from what the observer has seen.
 // It returns the job with its final value of Disabled, and the value of [Report.Off]. The result problem is
 // true if the trigger was disabled, deleted or bypassed unexpectedly, which causes an alert.
+//
+// A discovered trigger that is merely disabled can be a problem although off is "", because discovery cannot
+// tell whether a deployment disabled it.
 func offState(j Job, lock control.State, watched history.Watched, now time.Time) (_ Job, off string, problem bool) {
 	switch {
 	case j.Bypassed:

@@ -147,8 +147,10 @@ func (e Entry) Ticks() (ticks []time.Time) {
 }
 
 // doesWorkOf reports whether the remedy of e makes the remedy of another entry unnecessary. A forced rerun does
-// that for every entry within its ticks, with two exceptions. The rerun of a gap does not do the work left by
-// the gap's last tick. A rerun that resumes at a cursor repairs only an ignored error.
+// that for every entry within its ticks, with two exceptions:
+//
+//   - The rerun of a gap does not do the work left by the gap's last tick.
+//   - A rerun that resumes at a cursor repairs only an ignored error, because it does not return to earlier pages.
 func (e Entry) doesWorkOf(other Entry) bool {
 	forces := e.Remedy.Action == ForceTick || e.Remedy.Action == ForceRange
 	includesOther := e.Includes(other.First) && e.Includes(other.Last)
@@ -158,7 +160,6 @@ func (e Entry) doesWorkOf(other Entry) bool {
 	if e.Kind == KindGap && other.Kind == KindWorkLeft && other.Last.Equal(e.Last) {
 		return false // a rerun of that tick covers only the tick's own interval
 	}
-	// A rerun that starts at the cursor clears an ignored error, but does not return to earlier pages.
 	startsAtCursor := e.Kind == KindWorkLeft && !e.Remedy.Repeats
 	return !startsAtCursor || other.Kind == KindIgnoredError
 }

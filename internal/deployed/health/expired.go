@@ -11,9 +11,10 @@ import (
 // maxExpired is the number of expired ranges that a ledger keeps.
 const maxExpired = 10
 
-// expire removes the ticks that a completion passed at least [MissedRetention] ago, and adds their ranges to Expired.
+// expire removes the ticks that a completion passed at least [MissedRetention] ago. It adds their ranges to Expired,
+// which keeps the newest maxExpired. A range of one tick is not added.
 func (l *ledger) expire(now time.Time) {
-	hasExpired := func(m missedTick) bool { return !m.passed.IsZero() && now.Sub(m.passed) >= MissedRetention }
+	hasExpired := func(m missedTick) bool { return !m.isOpen() && now.Sub(m.passed) >= MissedRetention }
 	var expired tickList
 	for _, m := range l.ticks {
 		if hasExpired(m) {

@@ -53,9 +53,11 @@ func (r Report) GapHasDueTime() bool {
 	return !firstDue.After(gap.To)
 }
 
-// GapNotice describes the gap of a job without After. It reports false if an operator caused the gap,
-// with a skip, a pause or a change of the schedule. A pause does not excuse ticks that had failed.
-// The lock must have a gap, and the entries are the results of [GapQueries].
+// GapNotice describes the gap of a job without After. The lock must have a gap, and the entries are the results
+// of [GapQueries].
+//
+// It reports false if an operator skipped the gap. It also reports false if a pause or a change of the schedule
+// explains the gap, unless a run in the gap has failed.
 func GapNotice(lock control.State, watched history.Watched, entries []history.Entry) (_ Notice, found bool) {
 	gap := lock.Gap
 	runFailed := false

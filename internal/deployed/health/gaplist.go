@@ -59,7 +59,10 @@ func (l *ledger) hasCopy(g control.Gap) bool {
 }
 
 // coverGaps removes from the ledger's gaps the time that a rerun of the interval (since, tick] has covered.
-// Like the lock item's gap, a copy shrinks only from its start, so a rerun of its middle changes nothing.
+// Like the lock item's gap, a copy shrinks only from its start.
+//
+// For a gap from 10:00 to 14:00, a rerun of (10:00, 12:00] leaves 12:00 to 14:00. A rerun of (10:00, 14:00] removes
+// the gap, and a rerun of (11:00, 12:00] changes nothing.
 func (l *ledger) coverGaps(since, tick time.Time) {
 	var remaining []storedGap
 	for _, g := range l.Gaps {
@@ -88,8 +91,8 @@ func (r Report) gapEntries() (entries []Entry) {
 		entries = append(entries, r.gapEntry(current))
 	}
 	for _, g := range r.ledger.Gaps {
-		isCurrent := found && g.overlaps(current)
-		if isCurrent || rerunCompleted(r.Lock, fromMilli(g.To), fromMilli(g.At)) {
+		copiesCurrent := found && g.overlaps(current)
+		if copiesCurrent || rerunCompleted(r.Lock, fromMilli(g.To), fromMilli(g.At)) {
 			continue
 		}
 		entries = append(entries, r.gapEntry(control.Gap{From: fromMilli(g.From), To: fromMilli(g.To)}))
@@ -116,17 +119,20 @@ func (r Report) betweenTicks(g control.Gap) bool {
 	if t == nil || !r.TracksMissed() { // a result of [Assess] has no ledger
 		return false
 	}
-	scheduleKnown := hasStart(g.From) && !r.changed.After(g.From)
+	rescheduledSinceStart := r.changed.After(g.From)
+	scheduleKnown := hasStart(g.From) && !rescheduledSinceStart
 	phaseKnown := t.every == 0 || r.delivered.After(r.changed) // only a delivered tick shows when a rate is due
 	if !scheduleKnown || !phaseKnown {
 		return false
 	}
-	next := t.from(r.delivered).Next(g.From.Add(t.earlyMargin()))
-	return next.After(g.To.Add(t.earlyMargin()))
+	// Both ends of the gap are ticks, which can precede their due times by the margin.
+	firstDue := t.from(r.delivered).Next(g.From.Add(t.earlyMargin()))
+	return firstDue.After(g.To.Add(t.earlyMargin()))
 }
 
-// gapEntry returns the entry of a gap. Its remedy is a rerun of the gap's last tick, unless the job does not
-// catch up. Such a job needs a run for each due time, and has no remedy if its schedule has changed since.
+// gapEntry returns the entry of a gap, which does not affect the job's health. If the job catches up or has After,
+// the remedy is a rerun of the gap's last tick. Any other job needs a rerun of each due time, and has no remedy if
+// its schedule has changed since the gap began.
 func (r Report) gapEntry(g control.Gap) Entry {
 	e := Entry{Kind: KindGap, First: r.firstDue(g.From, g.To), Last: g.To, Since: g.From, Level: Healthy, Remedy: forceTick(g.To)}
 	switch {

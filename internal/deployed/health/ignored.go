@@ -29,10 +29,10 @@ type storedError struct {
 	Rerun int64 `json:"rerun,omitempty"`
 }
 
-// recordIgnored copies the error that a run has ignored, unless the ledger has a later error or rerun of
-// its tick.
-func (l *ledger) recordIgnored(i control.IgnoredError) {
-	stored := storedError{Tick: i.Tick.UnixMilli(), At: i.At.UnixMilli(), Err: cut.Short(i.Err, 120), AfterCommit: i.AfterCommit}
+// recordIgnored copies the error that a run has ignored. The ledger keeps one error for each tick, so the error
+// replaces an earlier copy, but only if it is newer than that copy and than any rerun of the tick.
+func (l *ledger) recordIgnored(ignored control.IgnoredError) {
+	stored := storedError{Tick: ignored.Tick.UnixMilli(), At: ignored.At.UnixMilli(), Err: cut.Short(ignored.Err, 120), AfterCommit: ignored.AfterCommit}
 	sameTick := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Tick == stored.Tick })
 	switch {
 	case sameTick < 0:
@@ -48,7 +48,7 @@ func (l *ledger) recordIgnored(i control.IgnoredError) {
 // else the oldest of all.
 func (l *ledger) limitIgnored() {
 	if withoutText := len(l.Ignored) - maxErrorTexts; withoutText > 0 {
-		l.Ignored[withoutText-1].Err = ""
+		l.Ignored[withoutText-1].Err = "" // earlier calls have cleared the older texts
 	}
 	if len(l.Ignored) <= maxIgnored {
 		return
@@ -77,7 +77,8 @@ func (l *ledger) coverIgnored(rerun events.RunEnded, tick time.Time) {
 }
 
 // ignoredEntries returns one entry for each tick with an ignored error. It takes the error from the lock item,
-// or else from the ledger, or else from the history. A copy in the ledger counts until its tick is rerun.
+// or else from the ledger, or else from the history. A copy in the ledger counts after its tick has completed, and
+// until that tick is rerun. Each entry makes the job [Incomplete], unless only the history shows its error.
 func (r Report) ignoredEntries() (entries []Entry) {
 	addOnce := func(ignored control.IgnoredError, level Level) {
 		if !slices.ContainsFunc(entries, func(e Entry) bool { return e.Includes(ignored.Tick) }) {
@@ -92,7 +93,7 @@ func (r Report) ignoredEntries() (entries []Entry) {
 	for _, stored := range r.ledger.Ignored {
 		ignored := control.IgnoredError{Tick: fromMilli(stored.Tick), At: fromMilli(stored.At), AfterCommit: stored.AfterCommit}
 		ignored.Err = cmp.Or(stored.Err, "see the history")
-		justRerun := rerunCompleted(r.Lock, ignored.Tick, ignored.At) && !retriedOnlyItems(r.Lock, ignored.Tick)
+		justRerun := wholeTickRerun(r.Lock, ignored.Tick, ignored.At) // the ledger may not show that rerun yet
 		rerun := stored.Rerun != 0 || justRerun
 		completed := !ignored.Tick.After(r.Lock.Tick)
 		if !rerun && completed {

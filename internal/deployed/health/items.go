@@ -40,10 +40,13 @@ type Skips struct {
 // item counts all items but lists only the newest, so New can exceed the length of Items.
 //
 // It reports nothing, and keeps Total, while all listed items are unsettled or a run can add to the newest ones.
+//
+// For example, if completed ticks have skipped 5 items and reported is 3, the result has Total 5, New 2 and the
+// newest two items.
 func NewSkips(lock control.State, reported int, through time.Time) Skips {
 	settled := slices.DeleteFunc(slices.Clone(lock.Skipped), func(item events.SkippedItem) bool { return item.Tick.After(lock.Tick) })
 	unsettled := len(lock.Skipped) - len(settled)
-	if len(settled) == 0 && unsettled > 0 { // the unfinished tick may have skipped more items than are listed
+	if len(settled) == 0 && unsettled > 0 { // the settled count is unknown, because the unfinished tick may have filled the list
 		return Skips{Total: reported}
 	}
 	if len(settled) > 0 && mayAddItems(lock, settled[len(settled)-1].Tick) { // wait, and report them together
@@ -51,8 +54,8 @@ func NewSkips(lock control.State, reported int, through time.Time) Skips {
 	}
 	moveNewTicksLast(settled, through)
 
-	total := max(lock.SkippedTotal-unsettled, 0)
-	if total < reported { // the lock item was replaced
+	total := max(lock.SkippedTotal-unsettled, 0) // all settled items, listed or not
+	if total < reported {                        // the lock item was replaced
 		reported = 0
 	}
 	unreported := total - reported
@@ -105,9 +108,9 @@ func (i Item) SkipFlags() []string {
 	return append(flags, "--reason", "...")
 }
 
-// FailedItems returns the items at which the job or its partitions have failed, unless an operator
-// has already asked to skip them.
-// It returns at most one item for each unfinished unit, and one for an unfinished rerun: the item at its cursor.
+// FailedItems returns the items at which the job or its partitions have failed. It returns at most one item for
+// each unfinished unit, and one for an unfinished rerun: the next item of its cursor. It omits an item that an
+// operator has already asked to skip, and one that the run's error does not blame.
 func FailedItems(s control.State, now time.Time) (items []Item) {
 	addItemAtCursor := func(lock control.State, cursor string, item Item) {
 		position, _ := itemloop.Parse(cursor) // another kind of cursor names no item
@@ -140,6 +143,7 @@ func mayHaveFailedAtItem(lock control.State, key string, now time.Time) bool {
 	if retrying { // a live retry has not failed, so the previous run's error decides
 		return itemloop.Blames(prev.Err, key)
 	}
+	// A run has recorded no error if it still holds the lock, crashed, or was released by an operator.
 	errorUnknown := lock.Held() || prev == nil || prev.Ended.IsZero() || singleton.Outcome(prev.Outcome) == Released
 	return errorUnknown || itemloop.Blames(prev.Err, key)
 }
@@ -149,8 +153,8 @@ func RetryFlags(tick time.Time) []string {
 	return []string{"--tick", tick.UTC().Format(time.RFC3339Nano), "--skipped"}
 }
 
-// failedInTick reports whether the latest run belongs to the tick, and failed, ran out of time or died.
-// Only mayHaveFailedAtItem can tell whether an item is the cause.
+// failedInTick reports whether the latest run belongs to the tick, and ended with an error, died, or was released
+// by an operator. It is false while that run is alive.
 func failedInTick(lock control.State, tick, now time.Time) bool {
 	run := LastRun(lock)
 	outcome := singleton.Outcome(run.Outcome)

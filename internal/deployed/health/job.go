@@ -24,8 +24,13 @@ type Job = catalog.Job
 // It advances Since if the schedule has changed or a pause has ended, so that earlier ticks do not
 // count as missed.
 //
-// It also updates Rhythm (the schedule's fingerprint), Changed (when that changed), Rests (whether the job
-// is paused) and Tracked (when the observer began to record missed ticks, or zero if it does not).
+// It updates these fields, and keeps the others:
+//
+//   - Rhythm is the schedule's fingerprint, and Changed is when that fingerprint changed.
+//   - Rests says whether the job is paused.
+//   - Since becomes now if the fingerprint changes, or a pause begins or ends. If a pause has expired, Since
+//     becomes the end of that pause.
+//   - Tracked is when the observer began to record missed ticks, or zero if it does not record them.
 func Watched(j Job, stored history.Watched, lock control.State, now time.Time) history.Watched {
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	w := stored

@@ -66,7 +66,7 @@ func (r Report) Level() Level {
 	case r.turnedOff:
 		return Disabled
 	}
-	worstFirst := r.Unfinished().Entries
+	worstFirst := r.Unfinished().Entries // here, an entry can make the job Missed or Incomplete
 	if len(worstFirst) > 0 && worstFirst[0].Level != Healthy {
 		return worstFirst[0].Level
 	}

@@ -34,7 +34,8 @@ func (l List) Empty() bool { return len(l.Entries) == 0 && !l.Incomplete }
 // All returns the entries, including those beyond [MaxEntries].
 func (l List) All() []Entry { return slices.Concat(l.Entries, l.omitted) }
 
-// Passed returns the entries that a later completed tick has left behind, which are those that are not Open.
+// Passed returns the entries that a later completed tick has left behind, which are those that are not Open. The
+// result inherits Incomplete, but not Dropped or Uncopied.
 func (l List) Passed() List {
 	return bounded(slices.DeleteFunc(l.All(), func(e Entry) bool { return e.Open }), l.Incomplete)
 }
@@ -94,7 +95,7 @@ func (r Report) Unfinished() List {
 	})
 	dropRedundantRemedies(entries)
 	for i, e := range entries {
-		entries[i] = r.withCircumstances(e)
+		entries[i] = r.withCircumstances(e) // sets Closable, and adapts the remedy to a pause or an unrecorded completion
 	}
 	dropped := r.ledger.dropped(r.at) || skipsDisplaced(r.Lock, entries)
 	uncopied := slices.ContainsFunc(entries, r.lacksCopy)
@@ -152,7 +153,8 @@ func (r Report) ranUnrecorded(e Entry) bool {
 	return matches(r.past.completed) || inLedger
 }
 
-// dropRedundantRemedies clears each remedy whose work another remedy does. Of two equal remedies, the first stays.
+// dropRedundantRemedies clears each remedy whose work another remedy does, and keeps its entry. For example, the
+// rerun of a gap also does the work of an ignored error in that gap. Of two equal remedies, the first stays.
 func dropRedundantRemedies(entries []Entry) {
 	for i, e := range entries {
 		for j, other := range entries {
@@ -212,9 +214,9 @@ func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	return remedy
 }
 
-// missedEntries returns an entry for each range of missed ticks. The remedy is a forced rerun, except for a single
-// newest tick that is still open, which needs only an ordinary run.
-// An expected range is only listed, and does not affect the job's health.
+// missedEntries returns an entry for each range of missed ticks, oldest first. An entry makes the job [Missed],
+// unless its range is expected. The remedy is a forced rerun, but an ordinary run if the newest range is a single
+// open tick. If the newest range is open and unexpected, its entry also gets the Earlier ticks.
 func (r Report) missedEntries() (entries []Entry) {
 	for i, m := range r.missedRanges {
 		e := Entry{Kind: KindMissed, First: m.First, Last: m.Last, Count: m.Count, Open: m.passed.IsZero(), Level: Missed, Missed: m}
@@ -244,7 +246,7 @@ func (r Report) missedEntries() (entries []Entry) {
 func (r Report) workLeftEntries() (entries []Entry) {
 	for _, u := range r.Lock.Undone {
 		e := workLeftEntry(u)
-		if u.Ticks > 1 {
+		if u.Ticks > 1 { // a summary of several ticks stores only its newest tick
 			e.First = r.firstDue(u.Since, u.Tick)
 		}
 		if u.Skipped && u.Cursor == "" { // a later skip has displaced this gap from State.Gap
@@ -258,7 +260,8 @@ func (r Report) workLeftEntries() (entries []Entry) {
 }
 
 // workLeftEntry returns the entry of a tick that completed without finishing its loop. The remedy is a forced rerun
-// of that tick, or of its whole interval if it has no cursor. Work that an operator skipped is only listed.
+// of that tick, or of its whole interval if it has no cursor. The entry makes the job [Incomplete], unless an
+// operator skipped the work.
 func workLeftEntry(u control.Undone) Entry {
 	e := Entry{Kind: KindWorkLeft, First: u.Tick, Last: u.Tick, Count: u.Ticks, Since: u.Since, At: u.At, Level: Incomplete, Undone: u}
 	e.Remedy = forceTick(u.Tick, FixCause)
@@ -266,9 +269,9 @@ func workLeftEntry(u control.Undone) Entry {
 	if u.Skipped {
 		e.Level = Healthy
 	}
-	if u.Cursor == "" { // the entry has absorbed older ones, and a backfill may have shortened it
+	if u.Cursor == "" { // u describes an interval instead of one tick, even if a backfill has left only one
 		e.Remedy.Action = ForceRange
-		e.Remedy.First = time.Time{}
+		e.Remedy.First = time.Time{} // unknown, unless the interval has a start
 		if !u.Since.IsZero() {
 			e.Remedy.First = u.Since.Truncate(time.Second).Add(time.Second) // the interval excludes Since
 		}

@@ -15,9 +15,11 @@ import (
 // outcome themselves.
 const Released singleton.Outcome = "released"
 
-// Lock returns the job's lock state as of now. Package control evaluates pauses and heartbeats
-// with the local clock, which can differ from AWS's clock. Lock also drops the Chain of a job that
-// no longer sets FinishWithin, because the observer will not continue that tick.
+// Lock returns the job's lock state as of now. It decides again whether a pause has expired, and whether each held
+// partition is running, because package control uses the local clock, which can differ from AWS's clock.
+//
+// It also drops the unfinished tick (Chain) of a job that no longer sets FinishWithin and has no partitions,
+// because the observer will not continue that tick.
 func Lock(j Job, lock control.State, now time.Time) control.State {
 	notLong := j.Origin != catalog.Table && j.Spec.FinishWithin == 0 // a table alone does not show the settings
 	if notLong && len(lock.Partitions) == 0 {
@@ -50,7 +52,7 @@ func heartbeat(lock control.State) phase.Lock {
 // Holder reports whether a job's or a partition's lock is free, or else classifies its holder by the last heartbeat.
 func Holder(lock control.State, now time.Time) phase.Holder { return heartbeat(lock).Holder(now) }
 
-// Expired reports whether the holder has sent no heartbeat for a whole lease.
+// Expired reports whether the holder has sent no heartbeat for a whole lease. It is false for a free lock.
 func Expired(lock control.State, now time.Time) bool {
 	// A holder counts as dead after half a lease, so ask whether it was dead half a lease ago.
 	return Holder(lock, now.Add(-lock.Lease/2)) == phase.Dead
@@ -61,15 +63,15 @@ func LastRun(lock control.State) control.Record {
 	return *cmp.Or(lock.Run, lock.Prev, &control.Record{})
 }
 
-// Failed reports whether the latest run of a job or partition died, or left its tick unfinished
-// with an error.
+// Failed reports whether the latest run of a job or partition died, or left its tick unfinished with an error
+// or by an operator's release. It is false while a run is alive, even if the previous run failed.
 func Failed(lock control.State, now time.Time) bool {
 	if lock.Held() {
 		return Holder(lock, now) == phase.Dead
 	}
 	run := LastRun(lock)
 	outcome := singleton.Outcome(run.Outcome)
-	unfinished := run.Tick.After(lock.Tick)
+	unfinished := run.Tick.After(lock.Tick) // false for a completed tick, and for a run without a tick
 	return unfinished && (outcome.Err() || outcome == Released)
 }
 
@@ -113,8 +115,8 @@ func units(lock control.State, now time.Time) (own Unit, partitions []Unit) {
 	return newUnit(tick, lock, progress, now), partitions
 }
 
-// newUnit returns the unit of a job's or a partition's lock. The caller fills in the attempts and the completion
-// in progress, and newUnit adds the holder from the lock.
+// newUnit returns the unit of a job's or a partition's lock. The argument progress has the unit's attempts and
+// says whether it is completed. The holder comes from lock. While the handler waits, the unit has no attempts.
 func newUnit(tick phase.Tick, lock control.State, progress phase.Lock, now time.Time) Unit {
 	current := progress
 	current.Held = lock.Held()
@@ -145,7 +147,8 @@ func readyAfterRun(tick phase.Tick, lock phase.Lock, now time.Time) bool {
 const throttleDelay = 5 * time.Minute
 
 // excuseQueued clears Failing for the partitions that have no failed run, if any partition is running or has just
-// succeeded. The function can then start, so their invocations are probably waiting for concurrency.
+// succeeded. The function can then start, so their invocations are probably waiting for concurrency. It changes
+// the slice in place.
 func excuseQueued(partitions []Unit, now time.Time) {
 	provesStart := func(u Unit) bool {
 		justSucceeded := now.Sub(LastRun(u.State).Ended) < throttleDelay && !Failed(u.State, now)
@@ -157,8 +160,8 @@ func excuseQueued(partitions []Unit, now time.Time) {
 	for i, u := range partitions {
 		prev := u.State.Prev
 		attempted := prev != nil && prev.Tick.After(u.State.Tick) // a run of the unfinished tick has ended
-		onlyWaits := !attempted || prev.Outcome == string(singleton.Continued)
-		if !Failed(u.State, now) && onlyWaits {
+		awaitsStart := !attempted || prev.Outcome == string(singleton.Continued)
+		if !Failed(u.State, now) && awaitsStart {
 			partitions[i].Failing = false
 		}
 	}

@@ -9,6 +9,9 @@ import (
 
 // Onset returns the time and the tick of the newest evidence that the job is failing or overdue. An
 // old failure keeps its time, so a later time means a new failure. Each is zero if it is unknown.
+//
+// If the run of the 10:00 tick started at 10:02 and failed, the results are 10:02 and 10:00. If that tick is
+// overdue without a failed run, both are 10:00. A long job's unfinished tick is returned even if nothing is wrong.
 func (r Report) Onset(now time.Time) (at, tick time.Time) {
 	lock := r.Lock
 	if lock.Chain == nil { // the evidence is the failed run or the overdue tick, whichever is later

@@ -45,22 +45,28 @@ func (r Report) WithRuns(entries []history.Entry) Report {
 			r.past.skipped = itemsOf(run.Skipped, r.past.completed)
 		}
 	}
-	// The history can lag behind a rerun, whose result the lock item already has. Such a rerun replaces
-	// the evidence. An ignored error also counts only after its tick has completed.
-	if ignored := r.past.ignored; ignored != nil {
-		unfinished := ignored.Tick.After(r.Lock.Tick)
-		if unfinished || rerunCompleted(r.Lock, ignored.Tick, r.past.at) {
-			r.past.ignored = nil
+	r.past = r.past.reconciledWith(r.Lock)
+	return r
+}
+
+// reconciledWith drops the ignored error and the skipped items if the lock item shows a later rerun of their tick,
+// because the history can lag behind. It also drops an ignored error whose tick has not completed.
+func (past pastRuns) reconciledWith(lock control.State) pastRuns {
+	if ignored := past.ignored; ignored != nil {
+		unfinished := ignored.Tick.After(lock.Tick)
+		if unfinished || rerunCompleted(lock, ignored.Tick, past.at) {
+			past.ignored = nil
 		}
 	}
-	if items := r.past.skipped; len(items) > 0 && rerunCompleted(r.Lock, items[0].Tick, r.past.at) {
-		r.past.skipped = nil
+	if items := past.skipped; len(items) > 0 && rerunCompleted(lock, items[0].Tick, past.at) {
+		past.skipped = nil
 	}
-	return r
+	return past
 }
 
 // ignoredIn returns an error that a run had, but that did not fail the run. It reads the event's Ignored
 // field, or else the forms of earlier releases: a warning, or the error of a completed run that had committed.
+// Ignore the result if found is false.
 func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
 	ignored := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
 	if run.Ignored != nil {
@@ -104,9 +110,9 @@ func (r Report) CompletionQuery() (_ history.Query, needed bool) {
 	return history.Query{Limit: 100}, overdueWithoutCompletion || r.reranOldTick()
 }
 
-// reranOldTick reports whether the last run was for a tick up to Done, and started more than a minute after
-// the next tick was due. On a new lock item, such a rerun sets the completed tick back. The result is false
-// for a job that catches up.
+// reranOldTick reports whether the last run was for a tick up to Done, and started more than a minute after the
+// tick that follows Done was due. For an hourly job with Done 10:00, a run of 10:00 that started at 14:00 is one.
+// On a new lock item, such a rerun sets the completed tick back. The result is false for a job that catches up.
 func (r Report) reranOldTick() bool {
 	run := r.Lock.Prev
 	if !r.TracksMissed() || r.times == nil || run == nil {
@@ -119,8 +125,8 @@ func (r Report) reranOldTick() bool {
 	return !nextDue.IsZero() && run.Started.Sub(nextDue) > time.Minute
 }
 
-// WithCompletions advances Done to the newest completion in the history, and decides again whether the job is
-// overdue. See [Report.CompletionQuery].
+// WithCompletions advances Done to the newest completion in the history, and decides again whether an overdue job
+// is still overdue. A run without a tick counts with its start time. See [Report.CompletionQuery].
 func (r Report) WithCompletions(entries []history.Entry) Report {
 	for _, run := range endedRuns(entries) {
 		if !completes(run) {

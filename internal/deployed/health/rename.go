@@ -35,15 +35,18 @@ func MoveProgress(name string, renamed, old control.State, now time.Time) (text 
 		steps = append(steps, Step{Text: text, Args: append([]string{verb, name}, flags...)})
 	}
 	started := renamed.Held() || renamed.Cursor != "" || len(renamed.Partitions) > 0
+	hasCompletedTick := !renamed.Tick.IsZero()
 	switch {
-	case !renamed.Tick.IsZero():
+	case hasCompletedTick:
 		return text + "it has completed a tick without " + oldProgress + ", and may have repeated earlier work.", nil
 	case started:
 		text += "it has started without " + oldProgress + ", and can repeat earlier work."
 	default:
 		text += "it lacks " + oldProgress + ", so its first run can repeat earlier work."
 	}
-	if started && !renamed.Rests { // it is not paused yet
+	// Halt the renamed job.
+	paused := renamed.Rests
+	if started && !paused {
 		addStep("Pause it:", "pause", "--reason", "rename")
 	}
 	switch {
@@ -62,6 +65,7 @@ func MoveProgress(name string, renamed, old control.State, now time.Time) (text 
 	if renamed.Cursor != "" || renamed.Held() {
 		addStep("Discard its position:", "progress", "--clear-cursor", "--reason", "rename")
 	}
+	// Free the old lock, and copy its progress.
 	if Holder(old, now) == phase.Dead {
 		addOldJobStep("Release the old job's crashed run:", "release")
 	}

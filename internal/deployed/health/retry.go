@@ -13,10 +13,10 @@ const retryDelay = 3 * time.Minute
 // PendingRetry reports whether Lambda may still repair the job's failure, and returns the failed tick.
 // That is so if the previous tick completed, and a retry is due or running within the grace period.
 //
-// If the tick is zero, the lock cannot tell a retry from the next delivery. The caller must then limit
-// the wait.
+// For a recent run without a tick, it returns zero and true, because the lock cannot tell a retry from the next
+// delivery. The caller must then limit the wait. It does not check that the run has failed.
 func (r Report) PendingRetry(now time.Time) (tick time.Time, pending bool) {
-	run := r.retriedRun(now)
+	run := r.retriedRun(now) // nil if no retry can be due or running
 	switch {
 	case run == nil:
 		return time.Time{}, false
@@ -53,13 +53,16 @@ func (r Report) retriedRun(now time.Time) *control.Record {
 // be retried. Lambda does not retry a manual run, because it is synchronous.
 func (r Report) onlyManual(run *control.Record) bool {
 	manual := run.RequestID != "" && run.RequestID == r.past.manualRequest
-	deliveryEnded := r.at.Sub(r.past.lastDelivery) >= retryDelay && !run.Tick.After(r.retryCutoff())
-	return manual && deliveryEnded
+	noRecentDelivery := r.at.Sub(r.past.lastDelivery) >= retryDelay
+	tooOldForRetry := !run.Tick.After(r.retryCutoff())
+	return manual && noRecentDelivery && tooOldForRetry
 }
 
-// followsDone reports whether a tick is the first that was due after the last completed tick or pause. A tick
-// can be later than its due time, so it counts as the first until the second due time arrives, or forever if the
-// schedule has none. The result is false if no tick has completed, or if this tick has.
+// followsDone reports whether a tick is the first that was due after the last completed tick or pause. The result
+// is false if no tick has completed, or if this tick has.
+//
+// A tick can be later than its due time, so any tick before the second due time counts. If an hourly cron job has
+// completed 10:00, the result is true for 11:00 and 11:59, and false for 12:00.
 func (r Report) followsDone(tick time.Time) bool {
 	if r.Done.IsZero() || !tick.After(r.Done) {
 		return false
@@ -81,7 +84,7 @@ func (r Report) AwaitsTick(now time.Time) bool {
 	watch.Since = r.Since
 	watch.Done = r.Done
 	watch.Delivered = r.delivered
-	awaited := watch.Awaited()
+	awaited := watch.Awaited() // the next tick that the job must complete
 	isDue := !awaited.After(now)
 	return !awaited.IsZero() && isDue
 }

@@ -130,7 +130,7 @@ func (r Report) fillSkipEntry(e Entry) Entry {
 	return e
 }
 
-// skipsDisplaced reports whether newer skipped items may have pushed the items of another tick off the lock
+// skipsDisplaced reports whether newer skipped items may have pushed the items of an older tick off the lock
 // item: its list has overflowed, and spans several ticks. The result is false if no entry reports skipped
 // items.
 func skipsDisplaced(s control.State, entries []Entry) bool {
@@ -146,8 +146,11 @@ func skipsDisplaced(s control.State, entries []Entry) bool {
 }
 
 // recordDisplacement marks the ledger as incomplete if newer skipped items have pushed all items of the oldest
-// tick off the lock item. It then remembers the oldest tick for the next call. The ledger must keep this fact,
-// because the lock item no longer shows it after its remaining items are handled.
+// tick off the lock item. The ledger must keep this fact, because the lock item no longer shows it after its
+// remaining items are handled.
+//
+// In any case, it stores the lock item's oldest tick with skipped items in OldestSkip, for the next call. It does
+// nothing if the lock item does not exist.
 func (l *ledger) recordDisplacement(lock control.State, completedTick, now time.Time) {
 	if !lock.Exists { // it may have been unreadable
 		return
@@ -165,14 +168,13 @@ func (l *ledger) recordDisplacement(lock control.State, completedTick, now time.
 	}
 }
 
-// applies reports whether the overflow must still be reported. A rerun of the whole tick ends it. Otherwise it
-// lasts for [skipsLifetime], and beyond that while its tick is the last completed tick or has items on the
-// lock item.
+// applies reports whether the overflow must still be reported. It is false for a count of zero, and after a rerun
+// of the whole tick. Otherwise the overflow lasts for [skipsLifetime], and beyond that while its tick is the last
+// completed tick or has items on the lock item.
 func (o overflow) applies(s control.State, now time.Time) bool {
 	tick := fromMilli(o.Tick)
 	at := fromMilli(o.At)
-	wholeTickRerun := rerunCompleted(s, tick, at) && !retriedOnlyItems(s, tick)
-	if o.Count == 0 || wholeTickRerun {
+	if o.Count == 0 || wholeTickRerun(s, tick, at) {
 		return false
 	}
 	recent := now.Sub(at) < skipsLifetime
@@ -189,15 +191,23 @@ func rerunCompleted(s control.State, tick, after time.Time) bool {
 	return completed && sameSecond(run.Tick, tick) && run.Started.After(after)
 }
 
+// wholeTickRerun is like [rerunCompleted], but is false if that run only retried the tick's skipped items.
+func wholeTickRerun(s control.State, tick, after time.Time) bool {
+	return rerunCompleted(s, tick, after) && !retriedOnlyItems(s, tick)
+}
+
 // retriedOnlyItems reports whether the job's latest rerun is for the given tick, and is a retry of skipped items
 // instead of the whole tick.
 func retriedOnlyItems(s control.State, tick time.Time) bool {
 	return s.Rerun != nil && s.Rerun.Tick.Equal(tick) && itemloop.IsRetry(s.Rerun.ID)
 }
 
-// recordSkips stores how many skipped items of a completed tick its event does not list. A tick without such
-// items gets no new overflow, with one exception. A rerun that skips items always leaves an overflow, even
-// with a count of zero, because its time distinguishes those items from the items that a closure hides.
+// recordSkips stores an overflow: how many skipped items of a completed tick its event does not list. A newer
+// event replaces the tick's stored overflow. A tick without one gets one only if it has unlisted items, or if
+// a rerun has skipped items.
+//
+// The overflow of such a rerun can have a count of zero. Its time still distinguishes the rerun's items from the
+// items that a closure hides.
 func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Records) {
 	updated := overflow{Tick: tick.UnixMilli(), At: run.At.UnixMilli()}
 	i := slices.IndexFunc(l.Overflows, func(old overflow) bool { return old.Tick == updated.Tick })
@@ -233,7 +243,7 @@ func (l *ledger) overflowTime(tick time.Time) time.Time {
 func countSkips(last events.RunEnded, entries []history.Entry) int {
 	count := last.Counts["items_skipped"]
 	for _, run := range slices.Backward(endedRuns(entries)) {
-		if run.RunID == last.RunID || run.At.After(last.At) {
+		if run.RunID == last.RunID || run.At.After(last.At) { // only earlier runs count
 			continue
 		}
 		if run.Outcome == string(singleton.Completed) { // it ended an earlier pass over the tick

@@ -23,9 +23,14 @@ type missedTick struct {
 
 func (m missedTick) hasCause() bool { return m.cause != "" }
 
-// delivers reports whether a scheduled tick is the delivery of m. The tick must cover m's due time, and follow
-// it within lateRule, because a later tick comes from a new schedule. That limit does not apply to a rate
-// without a recorded run: an update may have restarted the rate, so that m was never due.
+// isOpen reports whether no later tick has completed yet, and no operator has skipped the tick.
+func (m missedTick) isOpen() bool { return m.passed.IsZero() }
+
+// delivers reports whether a scheduled tick is the delivery of the due time m. If m is 10:00 on an hourly cron
+// schedule, 10:00:40 is its delivery. 10:30 is not, because such a late tick comes from a new schedule.
+//
+// If m belongs to a rate and has no recorded run, any tick that covers m counts, because an update may have
+// restarted the rate, so that m was never due.
 func (m missedTick) delivers(tick time.Time) bool {
 	mayHaveRestarted := m.times.every > 0 && m.cause == ""
 	punctual := tick.Sub(m.due) < lateRule
@@ -44,10 +49,11 @@ func (l tickList) lastIndexUpTo(at time.Time) int {
 	return i - 1
 }
 
-// indexCoveredBy returns the index of the due time that a tick covers, or -1.
+// indexCoveredBy returns the index of the due time that a tick belongs to, or -1. On an hourly cron schedule, any
+// tick from 10:00 to 10:59 covers the due time 10:00.
 func (l tickList) indexCoveredBy(tick time.Time) int {
-	// A tick can precede its due time by up to a minute, so the search starts that much later. Two due
-	// times in that minute can follow the tick, so three are candidates.
+	// A tick can precede its due time by up to a minute, so search backward from a minute after the tick.
+	// That minute can have two due times, so the third candidate is the last due time up to the tick.
 	newest := l.lastIndexUpTo(tick.Add(time.Minute))
 	for i := newest; i >= max(newest-2, 0); i-- {
 		if l[i].times.covers(tick, l[i].due) {
@@ -123,10 +129,11 @@ func (l tickList) ranges() (all []MissedTicks) {
 // continuesWith reports whether a tick is the next due time of the range, and has the same evidence.
 func (m MissedTicks) continuesWith(next missedTick) bool {
 	sameEvidence := m.Cause == next.cause && m.blocked == next.blocked && m.waived == next.waived
-	bothOpenOrPassed := m.passed.IsZero() == next.passed.IsZero()
+	bothOpenOrPassed := m.passed.IsZero() == next.isOpen()
 	sameTimes := m.times.fingerprint == next.times.fingerprint && m.times.rule == next.times.rule
 	if !sameEvidence || !bothOpenOrPassed || !sameTimes {
 		return false
 	}
-	return m.times.from(m.Last).Next(m.Last).Equal(next.due)
+	dueAfterRange := m.times.from(m.Last).Next(m.Last)
+	return dueAfterRange.Equal(next.due)
 }

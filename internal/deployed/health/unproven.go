@@ -22,9 +22,12 @@ func Unproven(j Job, s control.State) bool {
 	return j.MayIgnoreWrapper && (last.IsZero() || last.Before(j.Deployed))
 }
 
-// withUnproven changes only the report of a long job that is [Unproven]. It clears Undelivered, so that the
-// observer does not start a tick whose work the function may already have done without the lock. If the job
-// fails in a started tick or had an undelivered tick, Failure then says that its code may take no lock.
+// withUnproven adapts the report of a long job whose code may take no lock; see [Unproven]. It returns any other
+// report unchanged.
+//
+// It clears Undelivered, so that the observer does not start a tick whose work the function may already have done
+// without the lock. If the job fails in a started tick, or had an undelivered tick and no other failure, Failure
+// says that its code may take no lock. That text also becomes the Cause of an overdue tick.
 func (r Report) withUnproven(now time.Time) Report {
 	j := r.job
 	lock := r.Lock

@@ -45,8 +45,10 @@ type Pipeline struct {
 // Complete sets the Waiting field of a job with After, while upstream jobs have not completed its next tick.
 // It returns any other report unchanged.
 //
-// A tick that is late makes the job overdue in two cases: an awaited upstream job is not on time either, or
-// all upstream jobs have completed the tick and the observer has had time to start it.
+// A tick is late after FinishWithin and the upstream triggers' delay. A late tick makes the job overdue in two cases:
+//
+//   - An awaited upstream job is not on time either, because it is overdue, paused, disabled or idle.
+//   - All upstream jobs have completed the tick, and the observer has had time to start it.
 func (p *Pipeline) Complete(r Report) Report {
 	spec := r.job.Spec
 	if spec.After == "" {
@@ -70,7 +72,8 @@ func (p *Pipeline) Complete(r Report) Report {
 		return r
 	}
 	r.behind = true
-	late := dueTimeKnown && p.Now.Sub(tick) > spec.FinishWithin+window+time.Minute // the minute is the trigger's precision
+	allowed := spec.FinishWithin + window + time.Minute // the minute is the trigger's precision
+	late := dueTimeKnown && p.Now.Sub(tick) > allowed
 	awaited := slices.DeleteFunc(slices.Clone(upstream), func(up Report) bool { return up.completed(tick, p.Now) })
 	if len(awaited) == 0 {
 		endedRecently := func(up Report) bool { return p.Now.Sub(LastRun(up.Lock).Ended) < observerLag }
@@ -110,9 +113,11 @@ func (p *Pipeline) upstream(name string) Report {
 }
 
 // waitingFor describes the wait for the awaited jobs, as in "is waiting for A, which is running; and for B,
-// which is also waiting". Only awaited[followed] is described with the jobs that it waits for in turn. If that
-// description is long, it names only the end of the path, so that its length does not depend on the size of
-// the pipeline.
+// which is also waiting". The list must not be empty.
+//
+// The text follows only awaited[followed] further upstream, as in "A, which is waiting for C, which is running".
+// If that part is long, it names only the end of the path, as in "A, which is waiting indirectly for Z, which is
+// running". The length of the text therefore does not depend on the size of the pipeline.
 func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	const maxText = 500
 	w := &Waiting{Tick: tick}
@@ -137,10 +142,13 @@ func waitingFor(tick time.Time, awaited []Report, followed int) *Waiting {
 	return w
 }
 
-// nextTick returns the oldest uncompleted tick that is due, and true. It returns zero and false if that tick is
-// in the future. If the due times are unknown, or the job has no time to count them from, it returns the newest
-// tick that an upstream job has started, and false.
-func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, isDue bool) {
+// nextTick returns the tick that a job with After must complete next:
+//
+//   - Usually that is its oldest uncompleted due time, and dueTimeKnown is true.
+//   - If that due time is in the future, the results are zero and false.
+//   - If the due times are unknown, or the job has no time to count them from, it is the newest tick that an
+//     upstream job has started, or zero. dueTimeKnown is then false.
+func (r Report) nextTick(upstream []Report, now time.Time) (tick time.Time, dueTimeKnown bool) {
 	started := r.startedUpstream(upstream)
 	if r.times == nil || latest(r.Done, r.Since).IsZero() {
 		return started, false
@@ -189,7 +197,8 @@ func (r Report) completed(tick, now time.Time) bool {
 	return reachedTick && !finishing
 }
 
-// onTime reports whether an upstream job has an unfinished tick that it can still complete in time.
+// onTime reports whether an upstream job has an unfinished tick that it can still complete in time. It is false
+// for an idle job, unless that job has After and is itself waiting to start a due tick.
 func (r Report) onTime() bool {
 	unfinished := r.Lock.Chain != nil || r.Phase == phase.Running || r.behind
 	return unfinished && r.Overdue.IsZero() && !r.Paused && !r.Disabled

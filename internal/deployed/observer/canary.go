@@ -74,8 +74,9 @@ func (o *Observer) checkCanary(ctx context.Context, installed *installationJobs,
 	return errors.Join(checkErr, err)
 }
 
-// onCanaryEvent continues a job that a check has stored. It stores no history and searches for no
-// job, so that a late event leaves nothing behind after the canary's cleanup. An error is only logged.
+// onCanaryEvent continues a canary's long job, if a check has stored that job, and otherwise ignores the event.
+// It stores no history and searches for no job, so that a late event leaves nothing behind after the canary's
+// cleanup. An error is only logged.
 func (o *Observer) onCanaryEvent(ctx context.Context, installed *installationJobs, event events.Detail) {
 	ctx, cancel := context.WithTimeout(ctx, canaryEventTimeout)
 	defer cancel()
@@ -114,7 +115,7 @@ func (o *Observer) forCanary(installed *installationJobs, id, queue string) *Obs
 // jobs have these locks. The observer stops invoking the jobs after the items of the first key are
 // deleted.
 func CanaryKeys(id string, locks []string) []string {
-	jobs := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id), true)
+	jobs := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id), true) // only its keys are used
 	alerts := alert.Store{Scope: canaryScope(id)}
 	keys := append([]string{jobs.key, jobs.positionKey}, alerts.Keys()...)
 	for _, lock := range locks {

@@ -78,11 +78,13 @@ func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing,
 	return listing, errors.Join(stackErr, findErr, storeErr)
 }
 
-// discoveredJobs returns the functions' jobs. It omits a job whose trigger may be among the unread schedules.
+// discoveredJobs returns the functions' jobs. It omits a job without a trigger if discovery has not read all
+// schedules of its function, because the trigger may be among them.
 func discoveredJobs(functions []*discovery.Function) (jobs []catalog.Job) {
 	for _, found := range discovery.Jobs(functions) {
 		hasTrigger := found.Trigger.ARN != ""
-		if !found.Function.Partial || hasTrigger {
+		allSchedulesRead := !found.Function.Partial
+		if allSchedulesRead || hasTrigger {
 			jobs = append(jobs, catalog.FromDiscovery(found))
 		}
 	}
@@ -93,8 +95,8 @@ func discoveredJobs(functions []*discovery.Function) (jobs []catalog.Job) {
 // ticks from its trigger, and be small enough to store.
 func isLong(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && !j.TooLarge }
 
-// Long implements [Jobs]. It adds the stack's long jobs to the stored ones, unless the stored jobs
-// cannot be read.
+// Long implements [Jobs]. It returns the stored jobs and the stack's long jobs. If only the stack's jobs cannot
+// be read, it returns the stored jobs with the error. If the stored jobs cannot be read, it returns no jobs.
 func (d *installationJobs) Long(ctx context.Context) (map[string]catalog.Job, error) {
 	jobs, err := d.long.get(ctx, d.app.Logger, d.load)
 	inStack, stackErr := d.stack.Long(ctx)
@@ -118,7 +120,7 @@ func (d *installationJobs) load(ctx context.Context) (map[string]catalog.Job, er
 		return nil, fmt.Errorf("read discovered jobs: %w", err)
 	}
 	for _, j := range stored {
-		if j.Trigger != nil {
+		if j.Trigger != nil { // otherwise the item is invalid
 			jobs[j.Spec.Name] = catalog.FromStored(j)
 		}
 	}
@@ -136,8 +138,8 @@ func (d *installationJobs) save(ctx context.Context, j catalog.Job) error {
 	return nil
 }
 
-// remove deletes a stored job. For a guarded job, it first deletes the [lastInvocation], and keeps the
-// job if that fails.
+// remove deletes a stored job. If the job's code may take no lock, it first deletes the job's [lastInvocation],
+// and keeps the job if that fails.
 func (d *installationJobs) remove(ctx context.Context, j catalog.Job) (err error) {
 	if j.MayIgnoreWrapper {
 		err = d.items.Clear(ctx, d.invocationKey(j))
@@ -190,7 +192,7 @@ func (d *installationJobs) writeAll(ctx context.Context, jobs []catalog.Job, wri
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	defer d.long.Store(nil)
+	defer d.long.Store(nil) // clears the cache
 	errs := writeEach(ctx, jobs, func(j catalog.Job) error { return write(ctx, j) })
 	return errors.Join(errs...)
 }

@@ -47,10 +47,11 @@ type lastInvocation struct {
 	Unread bool `json:"unread,omitempty"`
 }
 
-// usedTrial reports whether the invocation has used up the trial, because it was for the same tick,
-// code and FinishWithin period. The tick alone is not enough, because an unfinished tick stays the same
-// while newer ticks wait for it. During a wait, the trial always counts as used. It is never used if no
-// invocation is recorded.
+// usedTrial reports whether the last invocation has used up the trial of unproven code. It is false if no
+// invocation is recorded, or if that invocation was for another tick or preceded the last deployment.
+//
+// Otherwise it is true until a new FinishWithin period has begun, as after a newer tick or an operator's resume.
+// A period that starts in the future, at the end of a handler's wait, has not begun.
 func (last lastInvocation) usedTrial(j catalog.Job, lock control.State, tick time.Time) bool {
 	otherTick := !last.Tick.Equal(tick)
 	olderCode := last.At.Before(j.Deployed)
@@ -61,9 +62,9 @@ func (last lastInvocation) usedTrial(j catalog.Job, lock control.State, tick tim
 		return true
 	}
 	periodStart := lock.Chain.Started // in the future during a wait
-	samePeriod := !periodStart.After(last.At)
+	invokedInPeriod := !periodStart.After(last.At)
 	waiting := periodStart.After(time.Now())
-	return samePeriod || waiting
+	return invokedInPeriod || waiting
 }
 
 // invocationKey returns the partition key of a job's [lastInvocation].
@@ -73,8 +74,9 @@ func (d *installationJobs) invocationKey(j catalog.Job) string {
 
 // Invoke implements reconcile.Invoker. If the code is proven, every call invokes the function.
 // Otherwise only the first call can, as the trial. Invoke returns nil if it withholds the invocation.
+// A trial that Lambda rejects or denies does not count, so a later check can repeat it.
 func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
-	trial := false
+	trial := false // stays false in every call but the first
 	g.once.Do(func() { trial, g.err = g.decide(ctx, tick) })
 	switch {
 	case g.err != nil:
@@ -93,11 +95,14 @@ func (g *guard) Invoke(ctx context.Context, _ string, tick events.Tick) error {
 	return err
 }
 
-// decide sets g.proven, and reports whether unproven code gets its trial now. If the job may be invoked
-// for either reason, decide first records the invocation.
+// decide sets g.proven, and reports whether this invocation is the trial of unproven code:
+//
+//   - For proven code, it records the invocation, ignores a failure of that write, and returns false.
+//   - For unproven code whose trial is available, it records the invocation and returns true.
+//   - For unproven code whose trial is used up, it records nothing and returns false.
 func (g *guard) decide(ctx context.Context, tick events.Tick) (trial bool, _ error) {
 	// The end of a run that began after the deployment proves the code without any read.
-	ended, _ := g.event.(events.RunEnded)
+	ended, _ := g.event.(events.RunEnded) // zero for any other event
 	justRan := ended.Job == g.job.Spec.Name && ended.Began.After(g.job.Deployed)
 	g.proven = justRan
 	if !justRan {
@@ -136,9 +141,10 @@ func (g *guard) readProof(ctx context.Context, tick events.Tick) (proven, withho
 	return proven, withhold, nil
 }
 
-// currentJob returns the guarded job. It first reads the job's deployment time from Lambda if the last
-// invocation started no run, if the tick has partitions, or if the target is an alias or version.
-// Otherwise it keeps the stored time, because a stale time then costs only one invocation.
+// currentJob returns the guarded job, with a deployment time that is recent enough to decide about an invocation.
+// It reads that time from Lambda if the last invocation started no run, if the tick has partitions, or if the
+// target is an alias or version. Otherwise it keeps the stored time, because a stale time then costs only one
+// invocation.
 func (g *guard) currentJob(ctx context.Context, last lastInvocation, lock control.State, tick events.Tick) catalog.Job {
 	startedNoRun := !last.At.IsZero() && !health.LastStart(lock).After(last.At)
 	switch {
@@ -152,10 +158,12 @@ func (g *guard) currentJob(ctx context.Context, last lastInvocation, lock contro
 	return g.job
 }
 
-// refreshed returns the guarded job with its current deployment time, and stores the job if the
-// function was deployed since the last discovery. Lambda does not say when an alias was moved, so the
-// caller passes its estimate. An error is only logged, because the next full check reports one that
-// persists.
+// refreshed reads from Lambda when the function was last modified. If that time has changed, it returns and
+// stores the job with a new deployment time. Otherwise, or if the read fails, it returns the job unchanged.
+// An error is only logged, because the next full check reports one that persists.
+//
+// Lambda does not say when an alias was moved, so the caller passes its estimate. For an alias or version, the
+// deployment time is the later of aliasMoved and the modification.
 func (g *guard) refreshed(ctx context.Context, aliasMoved time.Time) catalog.Job {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -61,9 +61,9 @@ func (o *Observer) findLost(ctx context.Context, c *check) error {
 	return errors.Join(errs...)
 }
 
-// withoutTrigger returns the candidates for a loss: the known jobs that discovery no longer finds, or
-// finds without their trigger. A candidate that was already lost keeps the time of that loss. For any
-// other candidate, the loss dates from this check.
+// withoutTrigger returns the candidates for a loss, by lock name: the known jobs that discovery no longer finds,
+// or finds without their trigger. A stack's job is never a candidate. A candidate that was already lost keeps the
+// time of that loss. For any other candidate, the loss dates from this check.
 func (c *check) withoutTrigger() (candidates []lostJob) {
 	listed := map[string]catalog.Job{}
 	listedFunctions := map[string]bool{}
@@ -89,18 +89,21 @@ func (c *check) withoutTrigger() (candidates []lostJob) {
 	return candidates
 }
 
-// examine decides whether a candidate from [check.withoutTrigger] is lost, and sets isLost. The
-// job is not lost if it was removed, replaced or retired on purpose.
+// examine decides whether a candidate from [check.withoutTrigger] is lost, and sets isLost:
 //
-// A deployment can remove a trigger briefly, so a loss is confirmed only at the second check, unless it
-// is certain. If an outage hides the lock, the job counts as lost, but is not confirmed.
+//   - If discovery may have missed the job, the previous check's result stays.
+//   - A job that was removed, replaced or retired on purpose is not lost.
+//   - Any other job is lost. A deployment can remove a trigger briefly, so the loss is confirmed only at the second
+//     check, unless it is certain.
+//
+// If an outage hides the lock, the job counts as lost, but is not confirmed.
 func (o *Observer) examine(ctx context.Context, c *check, candidate lostJob) lostJob {
 	record := candidate.record
-	if c.mayHaveMissed(record.Name()) { // discovery may have missed the job, so keep the last result
+	if c.mayHaveMissed(record.Name()) {
 		candidate.isLost = record.LostAt != 0
 		return candidate
 	}
-	candidate, certain := c.explainLoss(candidate)
+	candidate, certain := c.explainLoss(candidate) // certain if the trigger of an unlisted job bypasses the lock
 	onPurpose := candidate.Reason == ""
 	if onPurpose || (!certain && c.replaced(candidate)) {
 		return candidate // not lost
@@ -163,9 +166,9 @@ func (o *Observer) confirm(ctx context.Context, lost lostJob) lostJob {
 	return lost
 }
 
-// replaced reports whether a discovered job with an enabled trigger has taken over the lost job's
-// function or trigger. That job must be new: it had no trigger at the last check, or it appeared after
-// the lost job and at most [replaceWindow] before the loss.
+// replaced reports whether a discovered job with an enabled trigger has taken over the lost job's function or
+// trigger, as after the rename of a rule. That job must be new: it had no trigger at the last check, or it first
+// appeared after the lost job did, and at most [replaceWindow] before the loss.
 func (c *check) replaced(lost lostJob) bool {
 	old := lost.record
 	return slices.ContainsFunc(c.Jobs, func(j catalog.Job) bool {
@@ -178,20 +181,20 @@ func (c *check) replaced(lost lostJob) bool {
 			return false
 		}
 		other := c.known[j.Spec.Name] // an unknown job has a zero record, which had no trigger
-		newer := other.Seen > old.Seen
-		recent := lost.Since.Sub(time.UnixMilli(other.Seen)) <= replaceWindow
-		return (newer && recent) || !other.HadTrigger()
+		appearedLater := other.Seen > old.Seen
+		appearedNearLoss := lost.Since.Sub(time.UnixMilli(other.Seen)) <= replaceWindow
+		return (appearedLater && appearedNearLoss) || !other.HadTrigger()
 	})
 }
 
 // wasRetired reports whether the job had already stopped for good when it lost its trigger, so that the
-// loss is no accident. It was paused indefinitely, past its last tick, or disabled without an alert.
-// A job that is still listed and was reported as off is never retired.
+// loss is not an accident. That is so if it was paused indefinitely, past its last tick, or disabled without
+// an alert. The result is always false for a job that is still listed, if an alert has reported its trigger as off.
 func (l lostJob) wasRetired() bool {
 	record := l.record
 	reportedOff := record.State == alert.Disabled || record.State == alert.Bypassed || record.Off
-	// Such a job must count as lost, because an operator can close only a lost job's incident.
-	if reportedOff && l.Remains {
+	stillListed := l.Remains
+	if reportedOff && stillListed { // it must count as lost, because an operator can close only a lost job's incident
 		return false
 	}
 	pause := l.Lock.Paused
@@ -239,10 +242,10 @@ func (o *Observer) listLost(ctx context.Context, c *check, stored []catalog.Lost
 	for _, lock := range slices.Sorted(maps.Keys(c.lost)) {
 		lost := c.lost[lock]
 		entry := catalog.Lost{Entry: lost.record.Job, Reason: lost.Reason, Bypassed: lost.Bypassed}
-		storedAt := slices.IndexFunc(stored, func(s catalog.Lost) bool { return s.Entry.Name == lock })
+		storedIndex := slices.IndexFunc(stored, func(s catalog.Lost) bool { return s.Entry.Name == lock })
 		switch {
-		case !lost.Confirmed && storedAt >= 0:
-			entry = stored[storedAt]
+		case !lost.Confirmed && storedIndex >= 0:
+			entry = stored[storedIndex]
 		case !lost.Confirmed, lost.Closure != nil: // never confirmed, or closed by an operator
 			continue
 		}

@@ -201,9 +201,11 @@ func (o *Observer) record(ctx context.Context, e events.Envelope) error {
 	return nil
 }
 
-// recordControl records when a job was resumed or its progress was edited. A pause can start and end
-// between two polls, and a tick skipped during the pause is not overdue. A failure after either
-// action gets a new alert. Any other event, and a job that is not monitored yet, change nothing.
+// recordControl stores the time of an operator's action in the job's monitoring state. A resume sets Since, and a
+// skip or a cursor change sets Edited. Any other event, and a job that is not monitored yet, change nothing.
+//
+// A poll cannot find these times, because a pause can start and end between two polls. They keep the ticks of that
+// pause from being overdue, and give a failure after the action a new alert.
 func (o *Observer) recordControl(ctx context.Context, detail events.Detail) error {
 	change, ok := detail.(events.ControlChanged)
 	relevant := []events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}

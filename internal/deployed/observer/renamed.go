@@ -15,7 +15,10 @@ import (
 )
 
 // disappear returns the alert about a job that no longer exists, and the job's lock. The lock is zero
-// if it cannot be read. The alert explains how to keep the job's progress, in case it was renamed.
+// if it cannot be read.
+//
+// In case the job was renamed, the alert explains how to copy its progress, if it has completed a tick and the new
+// job catches up. If that new job is found, disappear also stores the old lock's name in its monitoring state.
 func (o *Observer) disappear(ctx context.Context, c *check, record alert.Record) (alert.Record, control.State) {
 	record = record.Disappear()
 	old, _ := catalog.FromEntry(record.Job) // the schedule is not needed
@@ -25,14 +28,12 @@ func (o *Observer) disappear(ctx context.Context, c *check, record alert.Record)
 	if lock.Tick.IsZero() { // the job has no progress to keep
 		return record, lock
 	}
-	// Add the command that copies the progress, but only for a job that catches up, because no other job
-	// needs it. Without a successor, the command has a placeholder for the new name.
 	successor, found := c.successor(record)
 	switch {
 	case found && successor.job.CatchesUp():
 		record = record.WithMove(health.MoveProgress(successor.job.Name(), successor.Lock, lock, successor.at))
 		o.noteReplaced(ctx, successor.job.Spec.Name, record.Job.Name)
-	case !found && old.CatchesUp():
+	case !found && old.CatchesUp(): // assume that the new job is like the old one, and use a placeholder for its name
 		record = record.WithMove(health.MoveProgress("NEW_JOB", control.State{}, lock, time.Now()))
 	}
 	return record, lock

@@ -32,9 +32,9 @@ func (f *frequentJobs) Put(ctx context.Context, e events.Envelope) (kept bool, _
 	return f.others.Put(ctx, e)
 }
 
-// isFrequentRun reports whether d belongs to a run of a frequent job. If the monitoring state cannot be
-// read, it returns false, so the event gets the full retention. Either result is cached for an hour. An
-// operator's action and a gap belong to no run.
+// isFrequentRun reports whether an event belongs to a run of a frequent job. It is false for an operator's action
+// and for a gap. It is also false if the monitoring state cannot be read, so that the event gets the full
+// retention. The job's frequency is cached for an hour, even after a failed read.
 func (f *frequentJobs) isFrequentRun(ctx context.Context, d events.Detail) bool {
 	if d.DetailType() == events.TypeControlChanged || d.DetailType() == events.TypeGap {
 		return false

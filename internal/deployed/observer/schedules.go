@@ -65,9 +65,9 @@ func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[str
 	return states
 }
 
-// readSchedule returns the state of a job's schedule: removed, outside its dates, enabled or disabled.
-// The state is unknown if the schedule was disabled within [deploymentLag], because a deployment may be
-// in progress.
+// readSchedule returns the state of a job's schedule: removed, outside its dates, enabled or disabled. An enabled
+// schedule counts as firing only if it has the job's expression and time zone. The state is zero, which means
+// unknown, if the schedule was disabled within [deploymentLag], because a deployment may be in progress.
 func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, name string) (scheduleState, error) {
 	out, err := client.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &name})
 	if _, removed := errors.AsType[*types.ResourceNotFoundException](err); removed {
@@ -86,7 +86,8 @@ func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, 
 		sameExpression := aws.ToString(out.ScheduleExpression) == j.Schedule
 		return scheduleState{read: true, fires: sameZone && sameExpression, function: function}, nil
 	}
-	if now.Sub(aws.ToTime(out.LastModificationDate)) < deploymentLag {
+	justDisabled := now.Sub(aws.ToTime(out.LastModificationDate)) < deploymentLag
+	if justDisabled {
 		return scheduleState{}, nil
 	}
 	return scheduleState{read: true, off: history.TriggerDisabled, function: function}, nil
@@ -166,18 +167,24 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 			offSince = stored.Changed
 		}
 		p.Closure = closureIfNew(closure, c.known[name], offSince)
-		j := p.job
-		triggerState := nextTriggerState(*p, stored) // "" unless the trigger is off
-		j.Disabled = j.Disabled || triggerState != ""
-		// A schedule that has ended counts as enabled while its last ticks can still become overdue.
-		if p.Closure == nil && health.AwaitsLastTick(j, p.Lock, stored, p.at) {
-			j.Disabled = false
-		}
-		w := health.Watched(j, stored, p.Lock, p.at)
-		w.Trigger = triggerState
-		w.Frequent = isFrequent(j.Spec, p.at)
-		return w
+		return nextWatched(*p, stored)
 	})
+}
+
+// nextWatched returns the monitoring state that a full check stores for a job: its schedule, the state of its
+// trigger, and whether it is frequent. The schedule is stored as disabled while the trigger is off.
+func nextWatched(p polledJob, stored history.Watched) history.Watched {
+	j := p.job
+	triggerState := nextTriggerState(p, stored) // "" unless the trigger is off
+	j.Disabled = j.Disabled || triggerState != ""
+	// A schedule that has ended counts as enabled while its last ticks can still become overdue.
+	if p.Closure == nil && health.AwaitsLastTick(j, p.Lock, stored, p.at) {
+		j.Disabled = false
+	}
+	w := health.Watched(j, stored, p.Lock, p.at)
+	w.Trigger = triggerState
+	w.Frequent = isFrequent(j.Spec, p.at)
+	return w
 }
 
 // triggerClosure returns the latest closure of the incident of a job's trigger, or nil.
@@ -189,10 +196,9 @@ func (o *Observer) triggerClosure(ctx context.Context, lock string) (*health.Clo
 	return nil, err
 }
 
-// closureIfNew returns the closure if it is new, and otherwise nil. It is not new if the record has
-// already applied it, or if it belongs to an earlier period in which the trigger was off. It may
-// precede offSince by two checks, because an operator can close the incident before a check finds the
-// trigger off.
+// closureIfNew returns the closure, or nil if it is nil or the record has already applied it. It also returns nil
+// if the closure precedes offSince by more than two full checks, because it then belongs to an earlier period in
+// which the trigger was off. The margin lets an operator close the incident before a check finds the trigger off.
 func closureIfNew(closure *health.Closure, record alert.Record, offSince time.Time) *health.Closure {
 	if closure == nil {
 		return nil

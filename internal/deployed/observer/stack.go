@@ -109,8 +109,10 @@ func (s *stackJobs) Long(ctx context.Context) (jobs map[string]catalog.Job, err 
 }
 
 // readManifest returns the jobs that this observer continues. Their deployment time is the latest
-// change of the manifest. A missing manifest means no jobs, unless an earlier read is cached. It is then
-// an error, so that the cached jobs stay in use.
+// change of the manifest.
+//
+// If the manifest is missing and no earlier read is cached, it returns an empty map. If the manifest has
+// disappeared since such a read, it returns an error, so that the cached jobs stay in use.
 func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -133,7 +135,7 @@ func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, e
 		s.app.Logger.LogAttrs(ctx, slog.LevelWarn, "manifest not found", slog.String("path", s.path))
 		return map[string]catalog.Job{}, nil
 	}
-	m, err := manifest.Read(all)
+	m, err := manifest.Read(all) // fails if there are no parameters
 	if err != nil {
 		return nil, err
 	}
