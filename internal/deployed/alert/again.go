@@ -13,19 +13,25 @@ func (r Record) failsAgain(o Observation, now time.Time) bool {
 		return false
 	}
 	onset, tick := o.Onset(now) // of the current problem
-	// The lock item shows a skip even if its event was lost.
-	if gap := o.Lock.Gap; gap != nil && !gap.From.IsZero() {
-		reported := time.UnixMilli(r.CauseTick)
-		reportedTickSkipped := reported.After(gap.From) && !reported.After(gap.To)
-		if reportedTickSkipped && tick.After(gap.To) {
-			return true
-		}
+	if r.failsAfterSkip(o, tick) {
+		return true
 	}
 	resumed, edited := o.Interventions()
 	// r.Cause is the onset of the reported problem, and r.Paused is the start of a pause during it.
 	actions := []int64{r.Paused, resumed.UnixMilli(), edited.UnixMilli()}
 	betweenProblems := func(acted int64) bool { return r.Cause < acted && acted < onset.UnixMilli() }
 	return slices.ContainsFunc(actions, betweenProblems)
+}
+
+// failsAfterSkip reports whether the reported problem's tick is in the lock item's gap, and the current
+// problem's tick is after that gap. The gap shows a skip even if the skip's event was lost.
+func (r Record) failsAfterSkip(o Observation, currentTick time.Time) bool {
+	if gap := o.Lock.Gap; gap != nil && !gap.From.IsZero() {
+		reported := time.UnixMilli(r.CauseTick)
+		reportedTickSkipped := reported.After(gap.From) && !reported.After(gap.To)
+		return reportedTickSkipped && currentTick.After(gap.To)
+	}
+	return false
 }
 
 // withCause stores the time and the tick of the job's current problem, so that a later check can

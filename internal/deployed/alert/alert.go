@@ -138,15 +138,18 @@ func (o Observation) readFailed() bool { return o.Incomplete }
 func (o Observation) cannotRun() bool { return o.Report.Problem() != "" }
 
 // Problem returns the job's most serious problem: Disabled, then Overdue, then Failing, or else Healthy.
-// If an alert has already reported the disabled trigger, the problem of a started tick comes first,
-// because that tick continues while the trigger is off.
+//
+// There is one exception. A long job's started tick continues while the trigger is off. If that tick is
+// overdue or failing, and an alert has already reported the trigger (offReported), Problem returns the tick's
+// problem.
 func (o Observation) Problem(offReported bool) (_ State, reason string) {
-	startedTickFails := o.Lock.Chain != nil && (!o.Overdue.IsZero() || o.Failure != "")
+	isOverdue := !o.Overdue.IsZero() // Overdue is the late tick
+	startedTickFails := o.Lock.Chain != nil && (isOverdue || o.Failure != "")
 	triggerOff := o.Trigger != ""
 	switch {
 	case triggerOff && (!offReported || !startedTickFails):
 		return Disabled, fmt.Sprintf("%s was %s, so no new tick starts", cmp.Or(o.TriggerName, "its schedule"), o.Trigger)
-	case !o.Overdue.IsZero():
+	case isOverdue:
 		return Overdue, fmt.Sprintf("tick %s did not complete in time: %s", formatTime(o.Overdue), o.Cause)
 	case o.Failure != "":
 		return Failing, o.Failure
@@ -161,6 +164,7 @@ func (r Record) Next(o Observation, now time.Time) Record {
 	if next.subject == closed { // any other news follows at the next check
 		return next
 	}
+	// Each step compares next with r, the last reported record.
 	next = next.withNotices(o, r, now)
 	next = next.withMissed(o, r.State, now)
 	next = next.withItems(o, r.State, now)

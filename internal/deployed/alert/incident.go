@@ -62,15 +62,17 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	if staleCheck {
 		return in, false
 	}
-	r := u.After
-	id := "" // stays empty for a missing trigger or resolve
+	record := u.After
+	id := "" // identifies the alert; stays empty if the event only repairs the incident
 	switch {
 	case u.Alerts:
-		id = u.id()
-	case !in.Open && u.hasProblem(): // queue the missing trigger
-	case in.Open && r.State == Healthy: // queue the missing resolve, after the incident's own recovery
-		r = in.catchUp(u)
-		if r.State != Healthy {
+		id = u.changeID()
+	case !in.Open && u.hasProblem():
+		// The trigger is missing, so queue it below.
+	case in.Open && record.State == Healthy:
+		// The resolve is missing, so queue it below.
+		record = in.advancedRecord(u)
+		if record.State != Healthy { // the job has not recovered from the problem that opened the incident
 			return in, false
 		}
 	default: // the incident agrees with the job's health
@@ -81,12 +83,12 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	}
 	in.Changed = u.At.UnixMilli()
 	in.Function = cmp.Or(u.Function, in.Function)
-	in.Record.Job = r.Job
+	in.Record.Job = record.Job
 	if id != "" && id == in.Last { // an earlier check has queued this alert
 		return in, true
 	}
 	in.Last = id
-	return o.queue(in, r, u), true
+	return o.queue(in, record, u), true
 }
 
 // hasProblem reports whether the job's state needs an open incident. It is false if the job is paused
@@ -96,9 +98,11 @@ func (u Update) hasProblem() bool {
 	return state != Healthy && state != Disappeared && !u.Observation.Paused && !u.Observation.readFailed()
 }
 
-// catchUp advances the incident's copy of the record, after the job's own record has become healthy. The
-// caller resolves the incident if the result is Healthy too.
-func (in Incident) catchUp(u Update) Record {
+// advancedRecord returns the incident's copy of the record, advanced by this check. The copy dates from the
+// incident's latest trigger, and is used after the job's own record has become healthy. The result is Healthy
+// if an operator has closed the incident since that trigger, or if the check shows a recovery. The caller then
+// resolves the incident.
+func (in Incident) advancedRecord(u Update) Record {
 	closedSinceTrigger := u.After.Closed > in.Record.Closed
 	if closedSinceTrigger {
 		return in.Record.dismiss(u.After.Reason)
@@ -132,7 +136,7 @@ func (o Origin) queue(in Incident, r Record, u Update) Incident {
 	case Trigger:
 		in.Open = true
 		in.Record = r
-		// catchUp uses this copy to decide whether the job has recovered. Later checks do not update
+		// advancedRecord uses this copy to decide whether the job has recovered. Later checks do not update
 		// the copy, so turn off both delays of a recovery: the job's own record has already waited.
 		in.Record.Recovered = 0                                  // the job does not count as flapping
 		in.Record.QuietSince = u.At.Add(-missedWait).UnixMilli() // the wait for missed ticks is already over
@@ -146,27 +150,30 @@ func (o Origin) queue(in Incident, r Record, u Update) Incident {
 	return in
 }
 
-// id returns a hash that is equal in all checks that find the same change. It covers the previous record,
-// the alert's subject and, for news, the reason. It omits the reason for a state, which can differ between
-// checks.
-//
-// The list of hashed fields is frozen: do not add new fields of [Record]. An earlier release may have
-// queued the change, so the text must match how those releases printed a stored record.
-func (u Update) id() string {
+// changeID returns a hash that is equal in all checks that find the same change. It covers the previous record, the
+// alert's subject and, for news, the reason. It omits the reason for a state, which can differ between checks.
+func (u Update) changeID() string {
 	subject, reason := u.After.Change()
 	reportsState := subject == u.After.State // and not news, such as skipped items
 	if reportsState {
 		reason = ""
 	}
-	r := u.Before
-	fields := fmt.Sprint([]any{
+	before := u.Before.frozenText()
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, before, subject, reason)))[:32]
+}
+
+// frozenText returns the text that earlier releases got from printing a stored record with fmt, which is the
+// values of their fields in braces. An earlier release may have queued a change under a hash of this text, so
+// the list of fields is frozen: do not add new fields of [Record].
+func (r Record) frozenText() string {
+	list := fmt.Sprint([]any{
 		r.Job, r.State, r.Reason, r.LastRun, r.LastTick, r.QuietSince, r.Recovered, r.Rerun, r.Off,
 		r.Skipped, r.SkippedThrough, r.SkippedKeys, r.SkipsReported, r.SkippedAgain, r.Undone, r.Ignored,
 		r.Gap, r.GapReported, r.Missed, r.MissedReported, r.Cause, r.CauseTick, r.Paused,
 	})
-	// Replace the slice's brackets with a struct's braces, and add the zero values of the unexported fields.
-	before := "{" + fields[1:len(fields)-1] + " false <nil> <nil> false false <nil>}"
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, before, subject, reason)))[:32]
+	storedFields := list[1 : len(list)-1]                          // without the slice's brackets
+	const unexportedFields = "false <nil> <nil> false false <nil>" // always zero in a stored record
+	return "{" + storedFields + " " + unexportedFields + "}"
 }
 
 // enqueue adds an event. A trigger replaces the unsent triggers and resolves, so that a backlog
@@ -189,11 +196,11 @@ func enqueue(unsent []Event, e Event) []Event {
 // in the future.
 func (in Incident) Due(now time.Time) (due []Event) {
 	onlyNotices := now.UnixMilli() < in.Hold
-	for _, e := range in.Unsent {
-		if e.Action == Notice || !onlyNotices {
-			due = append(due, e)
+	for _, event := range in.Unsent {
+		if event.Action == Notice || !onlyNotices {
+			due = append(due, event)
 		}
-		if e.Action != Notice {
+		if event.Action != Notice {
 			onlyNotices = true // any later trigger or resolve waits for this one
 		}
 	}
@@ -201,22 +208,24 @@ func (in Incident) Due(now time.Time) (due []Event) {
 }
 
 // Attempted records an attempt to publish an event from [Incident.Due] with a tag. A trigger stores the tag,
-// and an accepted resolve clears it. An accepted event leaves Unsent. If it is a trigger or resolve that was
-// late or leaves other events unsent, the next trigger or resolve must wait for eventSpacing.
-func (in Incident) Attempted(e Event, tag string, accepted bool, now time.Time) Incident {
-	in.TagFailed = 0         // the wait for the tag is over
-	if e.Action == Trigger { // even a failed request may have published the event
+// even if the attempt failed.
+//
+// An accepted event leaves Unsent, and an accepted resolve clears the tag. If an accepted trigger or resolve
+// was late, or leaves other events unsent, the next trigger or resolve must wait for eventSpacing.
+func (in Incident) Attempted(event Event, tag string, accepted bool, now time.Time) Incident {
+	in.TagFailed = 0             // the wait for the tag is over
+	if event.Action == Trigger { // even a failed request may have published the event
 		in.Tag = &tag
 	}
 	if !accepted {
 		return in
 	}
-	in.Unsent = slices.DeleteFunc(slices.Clone(in.Unsent), func(unsent Event) bool { return unsent == e })
-	if e.Action == Resolve {
+	in.Unsent = slices.DeleteFunc(slices.Clone(in.Unsent), func(unsent Event) bool { return unsent == event })
+	if event.Action == Resolve {
 		in.Tag = nil
 	}
-	backlog := len(in.Unsent) > 0 || now.Sub(e.At) > eventSpacing
-	if e.Action != Notice && backlog {
+	backlog := len(in.Unsent) > 0 || now.Sub(event.At) > eventSpacing
+	if event.Action != Notice && backlog {
 		in.Hold = now.Add(eventSpacing).UnixMilli()
 	}
 	return in

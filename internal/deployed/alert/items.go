@@ -31,6 +31,7 @@ type itemNews struct {
 func (r Record) withItems(o Observation, before State, now time.Time) Record {
 	news := itemNews{sameState: r.State == before && !r.again}
 	if !o.Paused && !o.readFailed() {
+		// r.Skipped counts the reported items, and r.SkippedThrough is the last completed tick at that report.
 		news.skips = health.NewSkips(o.Lock, r.Skipped, time.UnixMilli(r.SkippedThrough))
 		r.Skipped = news.skips.Total
 		if news.skips.New > 0 {
@@ -53,13 +54,14 @@ func (r Record) withItems(o Observation, before State, now time.Time) Record {
 // retrySteps returns the steps that retry the skipped items of ticks[0], which is the newest tick. It
 // returns nil if there are no ticks, or the job's unfinished work does not list that tick.
 func (r Record) retrySteps(o Observation, ticks []time.Time) []health.Step {
-	for _, entry := range o.entries(health.KindSkippedItems) {
+	for _, entry := range o.entriesLeftBehind(health.KindSkippedItems) {
 		if len(ticks) == 0 || !entry.Includes(ticks[0]) {
 			continue
 		}
-		// The tick's list is full, and this check has not read how many items it omits. That number
-		// changes the remedy, so refer to why, which reads it.
-		mayHaveMore := len(entry.Items) >= events.MaxSkipped && entry.Count == 1 && entry.Unrecorded == 0
+		// If a single tick's list is full, this check may not have read how many items it omits. That
+		// number changes the remedy, so refer to the why command, which reads it.
+		listIsFull := len(entry.Items) >= events.MaxSkipped
+		mayHaveMore := listIsFull && entry.Count == 1 && entry.Unrecorded == 0
 		if mayHaveMore {
 			return []health.Step{{
 				Text: "The tick may have skipped more items than are recorded. To get the command that handles them all:",
@@ -89,18 +91,14 @@ func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Ti
 	hasNewKey := keysUnlisted || slices.ContainsFunc(skips.Items, isNew)
 	reportedRecently := now.Sub(time.UnixMilli(r.SkipsReported)) < repeatSkipsEvery
 
-	skips.New += r.SkippedAgain
+	skips.New += r.SkippedAgain // the skips that earlier checks held back
 	holdBack := !hasNewKey && reportedRecently
 	if skips.New == 0 || holdBack {
 		r.SkippedAgain = skips.New
 		return r, health.Skips{}
 	}
 	if r.SkippedAgain > 0 { // the lock item may still list some of the skips that were held back
-		reportedCount := max(skips.Total-skips.New, 0) // New now includes the skips that were held back
-		unreported := health.NewSkips(o.Lock, reportedCount, time.Time{})
-		alreadyListed := func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) }
-		heldBack := slices.DeleteFunc(unreported.Items, alreadyListed)
-		skips.Items = slices.Concat(heldBack, skips.Items)
+		skips.Items = slices.Concat(heldBackItems(skips, o), skips.Items)
 	}
 	skips.Items = newKeysFirst(skips.Items, known)
 	for _, item := range skips.Items {
@@ -110,6 +108,15 @@ func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Ti
 	r.SkipsReported = now.UnixMilli()
 	r.SkippedAgain = 0
 	return r, skips
+}
+
+// heldBackItems returns the unreported items that the lock item still lists, except those in skips.Items.
+// The count in skips.New must include the skips that earlier checks held back.
+func heldBackItems(skips health.Skips, o Observation) []events.SkippedItem {
+	reportedCount := max(skips.Total-skips.New, 0)
+	unreported := health.NewSkips(o.Lock, reportedCount, time.Time{})
+	alreadyListed := func(item events.SkippedItem) bool { return slices.Contains(skips.Items, item) }
+	return slices.DeleteFunc(unreported.Items, alreadyListed)
 }
 
 // newKeysFirst moves the items with known keys to the end, because a message may not have room for all.

@@ -9,24 +9,26 @@ import (
 // WithJob stores the job's current settings and trigger, and clears LostAt because the job was found.
 // Call it before [Record.Next]. Pass the same time for all jobs of a check.
 func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
-	known := r.Job.Name != ""
+	hasRecord := r.Job.Name != ""
 	hasLabel := j.Label != "" // the short name of a discovered job
 	gainedTrigger := j.HasTrigger() && hasLabel && !r.HadTrigger()
 	if gainedTrigger {
-		r.Seen = checked.UnixMilli()
+		r.Seen = checked.UnixMilli() // the first check that found the trigger
 	}
-	mayHideTrigger := j.Problem != "" && !j.HasTrigger() // a check after the correction decides whether it is lost
-	if j.Found != nil && !mayHideTrigger {
+	// Invalid settings can hide the trigger, so keep the stored trigger until they are corrected.
+	mayHideTrigger := j.Problem != "" && !j.HasTrigger()
+	discovered := j.Found != nil
+	if discovered && !mayHideTrigger {
 		r.Trigger = j.Trigger.Name()
 		r.Ends = max(j.Ends.UnixMilli(), 0) // 0 without an end date
 	}
-	wasNotRunning := !known || r.Job.Disabled
+	wasNotRunning := !hasRecord || r.Job.Disabled
 	if j.OutsideDates && wasNotRunning && r.OutsideSince == 0 {
 		r.OutsideSince = notRunning // the dates did not stop a running job, so no notice is due
 	}
 	// Earlier releases did not set Blocked for a job that could not run, so derive it from the stored job.
 	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 {
-		r.Blocked = max(r.Cause, 1)
+		r.Blocked = max(r.Cause, 1) // the problem's onset, or 1 if that is unknown
 	}
 	r.LostAt = 0
 	r.Job = j.Entry()
@@ -39,9 +41,12 @@ func (r Record) HadTrigger() bool { return r.Job.Schedule != "" || r.Trigger != 
 // notRunning is the value of [Record.OutsideSince] if no notice is needed, or if it was sent.
 const notRunning = -1
 
-// withDates makes off the alert's subject, once, if a running job's schedule is outside its dates at two full
-// checks. One check is not enough, because each update of a schedule with a start date must move that date
-// ahead. OutsideSince tracks the progress between checks.
+// withDates sends one notice that the job is off, by setting the alert's subject, if a running job's schedule
+// is outside its dates at two full checks. One check is not enough, because each update of a schedule with a
+// start date must move that date ahead.
+//
+// OutsideSince goes from 0 to the time of the first such check, then to notRunning when the notice is sent,
+// and back to 0 when the schedule is within its dates.
 func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 	switch {
 	case !o.Full || o.readFailed(): // the dates are unknown
@@ -51,7 +56,7 @@ func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 		r.OutsideSince = now.UnixMilli()
 	case r.OutsideSince == notRunning: // no notice is due
 	case o.Paused, r.NeedsAlert(before): // the notice waits for a later check
-	case now.Sub(time.UnixMilli(r.OutsideSince)) >= NextCheck:
+	case now.Sub(time.UnixMilli(r.OutsideSince)) >= NextCheck: // a later check is still outside the dates
 		r.OutsideSince = notRunning // so that the notice is sent only once
 		r.subject = off
 	}

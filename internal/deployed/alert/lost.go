@@ -45,7 +45,8 @@ func (r Record) Lose(loss Loss) Record {
 			r.State = Disappeared // so that Store.Save deletes the record
 		}
 	case r.State != lostState: // the loss is not yet reported
-		r = r.withEvidence(Observation{Report: health.Report{Lock: loss.Lock}}, lostState)
+		// Only work that completes after the loss counts as a recovery.
+		r = r.withRecoveryBaseline(Observation{Report: health.Report{Lock: loss.Lock}}, lostState)
 		r = r.enter(lostState, loss.Reason)
 	}
 	return r

@@ -19,7 +19,7 @@ const (
 // missedRanges returns the missed ticks before the last completed tick, oldest first. A later missed
 // tick is still part of the job's current problem or pause.
 func (o Observation) missedRanges() (ranges []health.MissedTicks) {
-	for _, e := range o.entries(health.KindMissed) {
+	for _, e := range o.entriesLeftBehind(health.KindMissed) {
 		ranges = append(ranges, e.Missed)
 	}
 	slices.SortFunc(ranges, func(a, b health.MissedTicks) int { return a.First.Compare(b.First) })
@@ -32,17 +32,17 @@ func (o Observation) missedRanges() (ranges []health.MissedTicks) {
 // The first check without a problem waits if such ticks are pending, or if the event of a tick that has
 // just completed may reveal them. Later checks wait only for pending ticks, and for at most missedWait.
 func (r Record) awaitsMissed(o Observation, now time.Time) bool {
-	alreadyWaiting := r.QuietSince != 0
+	alreadyWaiting := r.QuietSince != 0 // an earlier check found no problem
 	if alreadyWaiting {
 		return o.MissedPending && now.Sub(time.UnixMilli(r.QuietSince)) < missedWait
 	}
 	// r.LastTick is the last tick that completed before the problem, and r.CauseTick is the reported tick.
-	duringProblem := func(m health.MissedTicks) bool { return m.Last.UnixMilli() > r.LastTick }
-	recorded := slices.ContainsFunc(o.missedRanges(), duringProblem)
+	duringProblem := func(missed health.MissedTicks) bool { return missed.Last.UnixMilli() > r.LastTick }
+	alreadyMissed := slices.ContainsFunc(o.missedRanges(), duringProblem)
 	// A later tick has completed, so the reported tick may never run.
 	overtaken := r.CauseTick > r.LastTick && o.Done.UnixMilli() > r.CauseTick
 	justCompleted := o.Lock.Prev != nil && now.Sub(o.Lock.Prev.Ended) < eventLag
-	awaitsEvent := overtaken && !recorded && justCompleted
+	awaitsEvent := overtaken && !alreadyMissed && justCompleted
 	return o.MissedPending || (o.TracksMissed() && awaitsEvent)
 }
 
@@ -60,12 +60,14 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	if !recovers && (hasOtherNotice || !r.missedIsDue(o, ranges, now)) {
 		return r
 	}
-	r.Missed = max(r.Missed, ranges[len(ranges)-1].Last.UnixMilli())
+	// Mark the ticks as reported.
+	newestMissed := ranges[len(ranges)-1].Last
+	r.Missed = max(r.Missed, newestMissed.UnixMilli())
 	r.MissedReported = now.UnixMilli()
 	var list []notice
-	for i, e := range o.entries(health.KindMissed) {
-		if i == 0 || e.Level.Unhealthy() { // keep the first entry even if it is harmless, for the summary below
-			list = append(list, r.noticeOf(withMissedTicks, e))
+	for i, entry := range o.entriesLeftBehind(health.KindMissed) {
+		if i == 0 || entry.Level.Unhealthy() { // keep the first entry even if it is harmless, for the summary below
+			list = append(list, r.noticeOf(withMissedTicks, entry))
 		}
 	}
 	list[0].text = health.MissedText(ranges) // the first notice sums up all ranges
@@ -76,7 +78,10 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 // missedIsDue reports whether missed ticks justify a separate alert now: some are unexpected and not yet
 // reported, the last report is at least missedEvery old, and the job's skip policy is known.
 func (r Record) missedIsDue(o Observation, ranges []health.MissedTicks, now time.Time) bool {
-	isNew := func(m health.MissedTicks) bool { return !m.Expected && m.Last.UnixMilli() > r.Missed }
+	reportedThrough := r.Missed // the newest missed tick that an alert has named
+	isNew := func(missed health.MissedTicks) bool {
+		return !missed.Expected && missed.Last.UnixMilli() > reportedThrough
+	}
 	sinceReport := now.Sub(time.UnixMilli(r.MissedReported))
 	return slices.ContainsFunc(ranges, isNew) && sinceReport >= missedEvery && !o.PolicyUnknown()
 }

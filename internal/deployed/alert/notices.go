@@ -42,9 +42,9 @@ type noticeNews struct {
 	only bool     // the notices are the alert's only subject, because the job's state has not changed
 }
 
-// entries returns the job's unfinished work of one kind that a later completed tick has left behind. That
+// entriesLeftBehind returns the job's unfinished work of one kind that a later completed tick has left behind. That
 // excludes the job's current problem.
-func (o Observation) entries(kind health.Kind) []health.Entry {
+func (o Observation) entriesLeftBehind(kind health.Kind) []health.Entry {
 	return slices.DeleteFunc(o.Unfinished().Passed().All(), func(e health.Entry) bool { return e.Kind != kind })
 }
 
@@ -56,10 +56,10 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 	if o.Paused {
 		return r
 	}
-	r, left := r.newWorkLeft(o)
+	r, workLeft := r.newWorkLeft(o)
 	r, gaps := r.newGap(o, now)
 	r, ignored := r.newIgnoredError(o, now)
-	list := slices.Concat(left, gaps, ignored)
+	list := slices.Concat(workLeft, gaps, ignored)
 	if len(list) == 0 {
 		return r
 	}
@@ -78,9 +78,9 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 // marks those ticks as reported.
 func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
 	reportedThrough := r.Undone // the time of the newest reported entry
-	for _, e := range o.entries(health.KindWorkLeft) {
-		if at := e.At.UnixMilli(); at > reportedThrough && e.Level.Unhealthy() {
-			list = append(list, r.noticeOf(withWorkLeft, e))
+	for _, entry := range o.entriesLeftBehind(health.KindWorkLeft) {
+		if at := entry.At.UnixMilli(); at > reportedThrough && entry.Level.Unhealthy() {
+			list = append(list, r.noticeOf(withWorkLeft, entry))
 			r.Undone = max(r.Undone, at)
 		}
 	}
@@ -90,13 +90,13 @@ func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
 // newIgnoredError returns a notice for one error that was ignored since the last such alert, and a
 // record that marks it as reported. It returns no notice within ignoredEvery of that alert.
 func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice) {
-	for _, e := range o.entries(health.KindIgnoredError) {
-		at := e.At.UnixMilli()
+	for _, entry := range o.entriesLeftBehind(health.KindIgnoredError) {
+		ignoredAt := entry.At.UnixMilli()
 		// r.Ignored is the time of the last alert about an ignored error.
 		sinceReport := now.Sub(time.UnixMilli(r.Ignored))
-		if at > r.Ignored && sinceReport >= ignoredEvery {
-			r.Ignored = max(at, now.UnixMilli())
-			found := r.noticeOf(withIgnoredError, e)
+		if ignoredAt > r.Ignored && sinceReport >= ignoredEvery {
+			r.Ignored = max(ignoredAt, now.UnixMilli())
+			found := r.noticeOf(withIgnoredError, entry)
 			found.steps = append(found.steps, health.Step{
 				Text: "This alert is sent at most daily, and other ticks may have lost work too. The history shows their warnings:",
 				Args: []string{"history", r.Name()},
@@ -117,12 +117,13 @@ func (r Record) newGap(o Observation, now time.Time) (Record, []notice) {
 	if !o.Full || o.readFailed() || !r.AwaitsGap(o, now) {
 		return r, nil
 	}
-	r.Gap = o.Lock.Gap.To.UnixMilli()
-	if o.Gap == nil { // an operator caused the gap
+	r.Gap = o.Lock.Gap.To.UnixMilli() // mark the gap as examined
+	cause := o.Gap
+	if cause == nil { // an operator caused the gap
 		return r, nil
 	}
 	r.GapReported = now.UnixMilli()
-	return r, r.gapNotice(o, *o.Gap)
+	return r, r.gapNotice(o, *cause)
 }
 
 // newUpstreamGap is [Record.newGap] for a job with After. It returns a notice only if the job's CatchUp
@@ -143,23 +144,25 @@ func (r Record) newUpstreamGap(o Observation) (Record, []notice) {
 // gapNotice returns one notice for the gap that ends at cause.Tick, with the cause's text and advice. It
 // returns nil if the unfinished work no longer lists that gap, because it is closed.
 func (r Record) gapNotice(o Observation, cause health.Notice) []notice {
-	for _, e := range o.entries(health.KindGap) {
-		if !e.Last.Equal(cause.Tick) {
+	for _, entry := range o.entriesLeftBehind(health.KindGap) {
+		if !entry.Last.Equal(cause.Tick) {
 			continue
 		}
-		n := r.noticeOf(withDroppedData, e)
-		n.text = cause.Text
-		if len(n.steps) > 0 {
-			n.steps[0].Text = cause.Advice
+		found := r.noticeOf(withDroppedData, entry)
+		found.text = cause.Text
+		if len(found.steps) > 0 {
+			found.steps[0].Text = cause.Advice
 		}
-		return []notice{n}
+		return []notice{found}
 	}
 	return nil
 }
 
 // AwaitsGap reports whether the job has a gap that no check has examined and that the next alert may report.
-// It is false for a gap without a start. A gap without a due time waits until a day after the last gap alert,
-// because a short CatchUp causes such a gap at every tick.
+// It is false for a gap without a start.
+//
+// A gap that includes a due time of the schedule can be reported immediately. Any other gap waits until a day
+// after the last gap alert, because a short CatchUp causes such a gap at every tick.
 func (r Record) AwaitsGap(o Observation, now time.Time) bool {
 	gap := o.Lock.Gap
 	examinedThrough := r.Gap
@@ -177,23 +180,23 @@ func (r Record) AwaitsGap(o Observation, now time.Time) bool {
 func (o Observation) RecentNotices(now time.Time) (texts []string) {
 	const twoChecks = 2 * overdue.Every
 	midnight := now.Truncate(ignoredEvery)
-	dropped, isDropped := o.Dropped()
-	for _, e := range o.Unfinished().Passed().All() {
-		text := e.Text()
+	dropped, isDropped := o.Dropped() // the gap that the CatchUp limit of a job with After may have caused
+	for _, entry := range o.Unfinished().Passed().All() {
+		text := entry.Text()
 		var recent bool
-		switch e.Kind {
+		switch entry.Kind {
 		case health.KindSkippedItems: // the event of the run raises the alarm
 			continue
 		case health.KindIgnoredError:
 			justAfterMidnight := now.Sub(midnight) < twoChecks
-			sinceYesterday := midnight.Sub(e.At) < ignoredEvery
+			sinceYesterday := midnight.Sub(entry.At) < ignoredEvery
 			recent = justAfterMidnight && sinceYesterday
 		case health.KindGap:
 			text = dropped.Text
-			causedByCatchUp := isDropped && dropped.Tick.Equal(e.Last)
+			causedByCatchUp := isDropped && dropped.Tick.Equal(entry.Last)
 			recent = causedByCatchUp && now.Sub(dropped.At) < twoChecks
 		default:
-			recent = e.Level.Unhealthy() && now.Sub(e.At) < twoChecks
+			recent = entry.Level.Unhealthy() && now.Sub(entry.At) < twoChecks
 		}
 		if recent {
 			texts = append(texts, text)
@@ -213,7 +216,7 @@ func (r Record) Change() (_ State, reason string) {
 		return off, outsideDates
 	default: // no explicit subject
 	}
-	state, reason := r.itemChange()
+	state, reason := r.itemChange() // the State, or withSkips if skipped items are the only news
 	if r.notices == nil {
 		return state, reason
 	}
@@ -240,6 +243,7 @@ func (t Topic) describeNotices(r Record, escape func(string) string) string {
 	shown := r.notices.list[:min(len(r.notices.list), maxNotices)]
 	for i, n := range shown {
 		b.WriteString("\n")
+		// The first line presents a notice that is the alert's subject, and the missed ticks of a recovery.
 		inFirstLine := i == 0 && (r.notices.only || n.subject == withMissedTicks)
 		if !inFirstLine {
 			fmt.Fprintln(&b, escape(cut.Middle(shell.Printable("Also, "+n.text+"."), maxLine/3)))

@@ -8,12 +8,12 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// problem returns [Observation.Problem], with two corrections for a job that was last reported as
+// problemToReport returns [Observation.Problem], with two corrections for a job that was last reported as
 // healthy. The job is Failing if a tick that waited for a retry is now missed. It stays Healthy if its
 // failure is older than the closure of its incident.
-func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
+func (r Record) problemToReport(o Observation, now time.Time) (_ State, reason string) {
 	found, reason := o.Problem(r.Off)
-	outranksFailure := found != Healthy && found != Failing
+	outranksFailure := found != Healthy && found != Failing // it is Disabled or Overdue
 	if r.State != Healthy || outranksFailure {
 		return found, reason
 	}
@@ -31,7 +31,7 @@ func (r Record) problem(o Observation, now time.Time) (_ State, reason string) {
 // missed.
 func (r Record) awaitedTickMissed(o Observation) bool {
 	awaitedTick := r.Spared
-	return awaitedTick != 0 && o.misses(time.UnixMilli(awaitedTick))
+	return awaitedTick != 0 && o.missedUnexpectedly(time.UnixMilli(awaitedTick))
 }
 
 // withAwaitedTickAsCause makes r.Spared the problem's tick, if that tick is missed and the lock item
@@ -51,7 +51,8 @@ func (r Record) failedBeforeClosure(o Observation, now time.Time) bool {
 		return false
 	}
 	failedAt, _ := o.Onset(now)
-	return !failedAt.IsZero() && failedAt.UnixMilli() < r.Closed
+	closedAt := r.Closed // 0 if the incident was never closed
+	return !failedAt.IsZero() && failedAt.UnixMilli() < closedAt
 }
 
 // awaitsRetry reports whether to delay the alert about a healthy job's failure, because Lambda may still
@@ -61,26 +62,27 @@ func (r Record) awaitsRetry(o Observation, now time.Time) bool {
 	if r.State != Healthy || r.awaitedTickMissed(o) {
 		return false
 	}
-	tick, pending := o.PendingRetry(now)
+	tick, retryPending := o.PendingRetry(now)
+	// r.Waiting is the first check that waited for the retry of a run without a tick, or 0.
 	waitedOneCheck := r.Waiting != 0 && now.Sub(time.UnixMilli(r.Waiting)) >= NextCheck
 	hasTick := !tick.IsZero()
-	return pending && (hasTick || !waitedOneCheck)
+	return retryPending && (hasTick || !waitedOneCheck)
 }
 
 // withWait stores what a later check needs to end the wait for a retry: the failed tick, or the start of
 // the wait if the run has no tick.
 func (r Record) withWait(o Observation, now time.Time) Record {
 	if tick, _ := o.PendingRetry(now); tick.IsZero() {
-		r.Waiting = cmp.Or(r.Waiting, now.UnixMilli())
+		r.Waiting = cmp.Or(r.Waiting, now.UnixMilli()) // keep the start of a wait in progress
 	} else {
 		r.Spared = tick.UnixMilli()
 	}
 	return r
 }
 
-// misses reports whether a tick is missed unexpectedly: no run completed it, a later tick has completed,
+// missedUnexpectedly reports whether a tick is missed unexpectedly: no run completed it, a later tick has completed,
 // and no pause or skip policy explains that.
-func (o Observation) misses(tick time.Time) bool {
+func (o Observation) missedUnexpectedly(tick time.Time) bool {
 	return slices.ContainsFunc(o.missedRanges(), func(m health.MissedTicks) bool { return !m.Expected && m.Includes(tick) })
 }
 

@@ -38,7 +38,7 @@ const (
 	recovered
 	// corrected makes the job Healthy without a run, because only its settings were wrong.
 	corrected
-	// dismissed makes the job Healthy without a recovery; see [Record.dismissal].
+	// dismissed makes the job Healthy without a recovery; see [Record.dismissalReason].
 	dismissed
 )
 
@@ -48,9 +48,9 @@ func (r Record) transition(o Observation, found State, now time.Time) transition
 	switch {
 	case found == Healthy:
 		return r.transitionWithoutProblem(o, now)
-	case found == Failing && r.awaitsRetry(o, now):
+	case found == Failing && r.awaitsRetry(o, now): // Lambda may still repair the failure
 		return waiting
-	case found != Disabled && (r.failsAgain(o, now) || r.failsAfterCorrection(o)):
+	case found != Disabled && (r.failsAgain(o, now) || r.failsAfterCorrection(o)): // despite an operator's action
 		return reopened
 	case r.alreadyReported(found):
 		return persisted
@@ -67,12 +67,12 @@ func (r Record) transitionWithoutProblem(o Observation, now time.Time) transitio
 		return unchanged
 	case r.awaitsMissed(o, now):
 		return settling
-	case r.completion(o.Lock) != "" && !r.flapping(now): // the job has completed work since its problem
+	case r.workSinceProblem(o.Lock) != "" && !r.flapping(now): // the job has completed work since its problem
 		return recovered
 	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now):
 		// The job could not run, and now it can. If a tick is due, that tick must complete first.
 		return corrected
-	case r.dismissal(o) != "": // the problem no longer needs an incident
+	case r.dismissalReason(o) != "": // the problem no longer needs an incident
 		return dismissed
 	}
 	return settling
@@ -84,7 +84,7 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 	r.again = false
 	r.subject = ""
 	switch {
-	case o.Closure != nil && !o.readFailed():
+	case o.Closure != nil && !o.readFailed(): // an operator has closed the incident of a trigger that is off
 		return r.closeTrigger(*o.Closure)
 	case o.Paused:
 		return r.withPause(o.Lock.Paused)
@@ -92,38 +92,39 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 		return r
 	}
 	// Off remembers a reported disabled trigger until a check finds the trigger enabled.
-	mayBeOff := o.Trigger != "" || o.readFailed()
+	triggerOff := o.Trigger != ""
+	mayBeOff := triggerOff || o.readFailed()
 	r.Off = mayBeOff && (r.Off || r.State == Disabled)
 
-	found, reason := r.problem(o, now)
+	found, reason := r.problemToReport(o, now)
 	switch r.transition(o, found, now) {
 	case unchanged:
 		r.Waiting = 0
 	case waiting:
 		r = r.withWait(o, now)
 	case opened:
-		r = r.withEvidence(o, found)
+		r = r.withRecoveryBaseline(o, found)
 		r = r.withCause(o, now).withAwaitedTickAsCause(o)
 		r = r.enter(found, reason)
 		r = r.withBlocked(o)
 	case reopened:
 		r.Blocked = 0
-		r = r.withEvidence(o, found)
+		r = r.withRecoveryBaseline(o, found)
 		r = r.enter(found, reason)
 		r = r.withCause(o, now)
 		r = r.withBlocked(o)
-		r.again = true
+		r.again = true // alert even if the State is the same
 	case persisted:
-		r = r.persist(o, found, now)
+		r = r.withOngoingProblem(o, found, now)
 	case settling:
-		r.QuietSince = cmp.Or(r.QuietSince, now.UnixMilli())
+		r.QuietSince = cmp.Or(r.QuietSince, now.UnixMilli()) // keep the first check without a problem
 	case recovered:
-		r = r.enter(Healthy, r.completion(o.Lock))
+		r = r.enter(Healthy, r.workSinceProblem(o.Lock))
 		r.Recovered = now.UnixMilli()
 	case corrected:
 		r = r.enter(Healthy, "it can run again")
 	case dismissed:
-		r = r.dismiss(r.dismissal(o))
+		r = r.dismiss(r.dismissalReason(o))
 	}
 	return r
 }
@@ -142,12 +143,13 @@ func (r Record) enter(state State, reason string) Record {
 	return r
 }
 
-// persist updates the evidence of a problem that is already reported.
-func (r Record) persist(o Observation, found State, now time.Time) Record {
+// withOngoingProblem updates the record of a problem that is already reported, without a new alert. It moves
+// the baseline for a recovery to this check, and stores the problem's onset only if none is stored.
+func (r Record) withOngoingProblem(o Observation, found State, now time.Time) Record {
 	if r.Cause == 0 { // the record is from an earlier release
 		r = r.withCause(o, now)
 	}
-	return r.withEvidence(o, found).withBlocked(o)
+	return r.withRecoveryBaseline(o, found).withBlocked(o)
 }
 
 // withBlocked sets Blocked if the job cannot run. The value is the start of the last run, so that a
@@ -166,20 +168,23 @@ func (r Record) failsAfterCorrection(o Observation) bool {
 	if neverBlocked || stillBlocked || o.Failure == "" {
 		return false
 	}
-	return health.LastStart(o.Lock).UnixMilli() > r.Blocked // Blocked holds the start of the previous run
+	// Blocked is the start of the last run before the job became unable to run.
+	newRunStarted := health.LastStart(o.Lock).UnixMilli() > r.Blocked
+	return newRunStarted
 }
 
-// dismissal says why the reported problem no longer needs an incident, or returns "".
-func (r Record) dismissal(o Observation) string {
+// dismissalReason says why the reported problem no longer needs an incident, or returns "".
+func (r Record) dismissalReason(o Observation) string {
 	switch {
 	case r.State == Disabled && o.OutsideDates:
 		return outsideDates
 	case r.State == Bypassed && !r.HadTrigger(): // no tick will ever complete
 		return "its function has solotick again"
-	case o.Closed != nil:
+	case o.Closed != nil: // the job is healthy only because an operator closed its ticks
 		return closedBy(*o.Closed)
 	}
-	// A pause or a new schedule can end the problem, and leave only its tick to be closed.
+	// A pause or a new schedule can end the problem, and leave only its tick to be closed. r.CauseTick is
+	// that tick, and r.Cause is when the problem began.
 	closure, found := o.Closures.Of(time.UnixMilli(r.CauseTick))
 	closedSinceProblem := found && closure.At.UnixMilli() > r.Cause
 	if closedSinceProblem && (r.State == Failing || r.State == Overdue) {
@@ -213,7 +218,7 @@ func (r Record) alreadyReported(found State) bool {
 	case Failing:
 		return r.State == Failing || r.State == Overdue
 	case Disabled:
-		return r.State == Disabled || r.Off
+		return r.State == Disabled || r.Off // Off remembers that alert while another problem is the State
 	default:
 		return r.State == found
 	}
@@ -236,14 +241,14 @@ func (r Record) withPause(p *control.Pause) Record {
 	return r
 }
 
-// withEvidence stores the last completed run and tick of a job that has a problem, because [Record.completion]
-// counts only later work as a recovery. It also records whether only reruns have failed, and restarts the
-// job's quiet period.
-func (r Record) withEvidence(o Observation, found State) Record {
-	tick := health.LastRun(o.Lock).Tick
-	alreadyCompleted := !tick.IsZero() && !tick.After(o.Lock.Tick)
-	rerunFailed := found == Failing && alreadyCompleted
-	noOtherProblem := r.Rerun || r.State == Healthy
+// withRecoveryBaseline stores the last completed run and tick of a job that has a problem, because
+// [Record.workSinceProblem] counts only later work as a recovery. It also records whether only reruns have
+// failed, and restarts the job's quiet period.
+func (r Record) withRecoveryBaseline(o Observation, found State) Record {
+	lastRunTick := health.LastRun(o.Lock).Tick
+	lastRunWasRerun := !lastRunTick.IsZero() && !lastRunTick.After(o.Lock.Tick) // its tick was already completed
+	rerunFailed := found == Failing && lastRunWasRerun
+	noOtherProblem := r.Rerun || r.State == Healthy // only reruns have failed so far, or nothing has
 	r.Rerun = rerunFailed && noOtherProblem
 	if last := o.Lock.Prev; last != nil && last.Outcome == string(singleton.Completed) {
 		r.LastRun = last.Ended.UnixMilli()
@@ -253,12 +258,13 @@ func (r Record) withEvidence(o Observation, found State) Record {
 	return r
 }
 
-// completion describes the work that the job has completed since its last problem, or returns "". That
-// work is a newer tick that was neither skipped nor left with work. A new successful run is enough if
-// the job has no ticks, or if only reruns had failed.
-func (r Record) completion(lock control.State) string {
+// workSinceProblem describes the work that the job has completed since its last problem, as in "tick T completed",
+// or returns "". That work is a newer tick that was neither skipped nor left with work. A new successful run
+// is enough if the job has no ticks, or if only reruns had failed.
+func (r Record) workSinceProblem(lock control.State) string {
 	last := cmp.Or(lock.Prev, &control.Record{}) // empty if the job has never run
 	tickless := r.Job.Tickless || r.Job.Schedule == ""
+	// r.LastRun and r.LastTick are the last successful run and completed tick at the time of the problem.
 	noNewSuccess := last.Outcome != string(singleton.Completed) || last.Ended.UnixMilli() == r.LastRun
 	rerunSuffices := r.Rerun && !last.Tick.IsZero()
 	newTickCompleted := lock.Tick.UnixMilli() > r.LastTick

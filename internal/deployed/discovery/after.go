@@ -49,7 +49,7 @@ func withUpstream(ctx context.Context, cfg aws.Config, q Query, found []*Functio
 	}
 	asked := slices.Clone(q.Names)
 	for {
-		q.Names = unaskedUpstream(all, asked)
+		q.Names = unaskedUpstream(all, asked) // the next level; q is a copy
 		if len(q.Names) == 0 {
 			return all, nil
 		}
@@ -84,21 +84,16 @@ func resolveAfter(functions []*Function) {
 	jobs := Jobs(functions)
 	index := indexJobs(jobs)
 	inheritPartial(functions, index)
-	// The graph identifies each job by its Name instead of its lock, so that its errors name jobs.
 	specs := make([]job.Spec, len(jobs))
-	problems := make([]string, len(jobs))
-	var adopted []string // the jobs that do not call solotick.Start
+	problems := make([]string, len(jobs)) // set if a name in After matches several jobs
+	var adopted []string                  // the jobs that do not call solotick.Start
 	for i, j := range jobs {
 		if !j.Function.Config.Native() {
 			adopted = append(adopted, j.Name)
 		}
-		specs[i] = j.Spec
-		specs[i].Name = j.Name
-		if j.Tickless() { // it completes no ticks that another job could follow
-			specs[i].Schedule = ""
-		}
+		specs[i] = j.graphSpec()
 		if j.Function.hasAfter() {
-			specs[i].After, problems[i] = j.Function.resolve(functions, index)
+			specs[i].After, problems[i] = j.Function.resolveUpstreamNames(functions, index)
 		}
 	}
 	for _, f := range functions {
@@ -112,12 +107,12 @@ func resolveAfter(functions []*Function) {
 		f := jobs[i].Function
 		err := graph.Check(spec.Name, time.Now())
 		switch {
-		case err == nil && problems[i] == "":
+		case err == nil && problems[i] == "": // After is valid
 			f.after.cron, f.after.zone = graph.SharedCron(spec.Name)
 			if warning := graph.CatchUpWarning(spec.Name); warning != "" {
 				f.warn("after", warning)
 			}
-		case f.Partial: // an unread schedule may be the cause
+		case f.Partial: // record no problem, because an unread schedule may be the cause
 		case problems[i] != "":
 			f.rejectAfter(problems[i])
 		default:
@@ -126,13 +121,26 @@ func resolveAfter(functions []*Function) {
 	}
 }
 
-// inheritPartial marks each function as partial if the trigger of a direct or indirect upstream job
-// may be among the unread schedules. That trigger determines the upstream job's lock.
+// graphSpec returns the job's settings for the dependency graph. The graph identifies the job by its Name
+// instead of its lock, so that its errors name jobs.
+func (j Job) graphSpec() job.Spec {
+	spec := j.Spec
+	spec.Name = j.Name
+	if j.Tickless() { // it completes no ticks that another job could follow
+		spec.Schedule = ""
+	}
+	return spec
+}
+
+// inheritPartial sets Partial on each function that runs after a partial function whose trigger is unknown.
+// That trigger may be among the unread schedules, and it determines the upstream job's lock. The mark spreads
+// through all levels of dependencies.
 func inheritPartial(functions []*Function, jobs jobIndex) {
 	mayBeUnread := func(name string) bool {
 		matches := jobs.matching(name)
-		triggerUnknown := len(matches) != 1 || matches[0].Trigger.ARN == ""
-		return Unread(functions, name) && triggerUnknown
+		triggerUnknown := len(matches) != 1 || !matches[0].hasTrigger()
+		upstreamIsPartial := Unread(functions, name)
+		return upstreamIsPartial && triggerUnknown
 	}
 	// Repeat until the mark has reached the end of every chain of dependencies.
 	for changed := true; changed; {
@@ -150,6 +158,7 @@ func inheritPartial(functions []*Function, jobs jobIndex) {
 // differs. [jobIndex.matching] thus needs to test only a few jobs.
 type jobIndex map[string][]Job
 
+// indexJobs builds the index. A job appears only once under each key.
 func indexJobs(jobs []Job) jobIndex {
 	index := jobIndex{}
 	for _, j := range jobs {
@@ -172,7 +181,7 @@ func (f *Function) rejectTriggers(functions []*Function) {
 		return
 	}
 	for _, other := range functions {
-		t, enabled := other.firstEnabled()
+		t, enabled := other.firstEnabledTrigger()
 		sameFunction := other.ARN == f.ARN // the ARN has no qualifier
 		if enabled && sameFunction {
 			f.rejectAfter("a function with After must have no scheduled trigger, because the observer starts it: remove " + t.Name())
@@ -180,8 +189,8 @@ func (f *Function) rejectTriggers(functions []*Function) {
 	}
 }
 
-// firstEnabled returns the function's first enabled trigger.
-func (f *Function) firstEnabled() (_ Trigger, found bool) {
+// firstEnabledTrigger returns the function's first enabled trigger.
+func (f *Function) firstEnabledTrigger() (_ Trigger, found bool) {
 	for _, t := range f.Triggers {
 		if !t.Disabled {
 			return t, true
@@ -198,10 +207,12 @@ func (f *Function) rejectAfter(problem string) {
 	}
 }
 
-// resolve looks up the jobs in After, and stores their locks in f.after. It returns After with each
+// resolveUpstreamNames looks up the jobs in After, and stores their locks in f.after. It returns After with each
 // job's Name. A name that matches no job stays unchanged, for [schedule.CheckAfter] to report. A name
 // that matches several jobs also stays, and is returned as the problem.
-func (f *Function) resolve(functions []*Function, jobs jobIndex) (after, problem string) {
+//
+// For After "extract", it returns "extract" and stores that job's lock, which is usually the function's ARN.
+func (f *Function) resolveUpstreamNames(functions []*Function, jobs jobIndex) (after, problem string) {
 	names := f.upstream()
 	locks := f.upstream() // a separate copy
 	for i, name := range names {

@@ -19,15 +19,12 @@ const maxQuotedSpec = 200
 
 var variableName = regexp.MustCompile(`[A-Z][A-Z\d_]+`)
 
-// checkSettings records errs, the errors in a function's variables, as problems. Their texts can quote
-// secret values, so it also sets f.badSpec and f.badVariables, which [Job.Problem] can safely use in
-// alerts.
+// checkSettings records errs, the errors in a function's variables, as problems. Their texts can quote secret
+// values, so it also sets two fields that are safe for alerts: f.badSpec is the error of SOLOTICK_SPEC on one
+// line, and f.badVariables names the variable of each other error.
 func (f *Function) checkSettings(variables map[string]string, load func(func(string) string) (trigger.Config, error), errs []error) {
-	// Load SOLOTICK_SPEC without the other variables, so that its error cannot quote them.
 	specText := variables[describe.Spec]
-	partitioned := variables[trigger.PartitionedVariable] == "true"
-	specOnly := map[string]string{describe.Spec: specText, trigger.PartitionedVariable: strconv.FormatBool(partitioned)}
-	config, specErr := load(func(name string) string { return specOnly[name] })
+	config, specErr := load(specOnly(variables))
 	// Validate the schedule of a job with After here, because only the observer reads it and load does not.
 	settings := config.Settings
 	if specErr == nil && settings.After != "" && settings.Schedule != "" {
@@ -51,6 +48,14 @@ func (f *Function) checkSettings(variables map[string]string, load func(func(str
 	}
 }
 
+// specOnly returns a getenv function that hides all variables except SOLOTICK_SPEC, so that an error from
+// loading the settings cannot quote them. Of [trigger.PartitionedVariable], it shows only whether it is "true".
+func specOnly(variables map[string]string) func(string) string {
+	partitioned := variables[trigger.PartitionedVariable] == "true"
+	visible := map[string]string{describe.Spec: variables[describe.Spec], trigger.PartitionedVariable: strconv.FormatBool(partitioned)}
+	return func(name string) string { return visible[name] }
+}
+
 // blamedVariable returns the first variable that the error names and that has a value, or else a
 // generic phrase.
 func blamedVariable(err error, variables map[string]string) string {
@@ -62,12 +67,13 @@ func blamedVariable(err error, variables map[string]string) string {
 	return "an environment variable"
 }
 
-// lock returns the name of a trigger's lock, and whether the name in [trigger.NameVariable] is valid or
+// checkedLock returns the name of a trigger's lock, and whether the name in [trigger.NameVariable] is valid or
 // unset. With an invalid name no run can start, and lock returns the default name, under which the job
 // is still monitored.
-func (f *Function) lock(triggerName string) (_ string, valid bool) {
+func (f *Function) checkedLock(triggerName string) (_ string, valid bool) {
 	config := f.Config
 	lock := config.LockName(f.ARN+":"+f.Qualifier, triggerName)
+	// The name must also be valid with the suffix that a partition's lock adds.
 	longestLock := job.Spec{Name: lock}
 	if config.Settings.Partitions > 0 {
 		longestLock.Name = job.PartitionLock(lock, 0)
@@ -75,7 +81,7 @@ func (f *Function) lock(triggerName string) (_ string, valid bool) {
 	if config.Name == "" || longestLock.Validate() == nil {
 		return lock, true
 	}
-	config.Name = ""
+	config.Name = "" // config is a copy, which now gives the default name
 	return config.LockName(f.ARN+":"+f.Qualifier, triggerName), false
 }
 
@@ -84,7 +90,8 @@ func (f *Function) lock(triggerName string) (_ string, valid bool) {
 // invalid SOLOTICK_SPEC returns no error, because f.badSpec already has it.
 func (f *Function) settings() (job.Spec, error) {
 	configured := f.Config.Settings
-	kindOnly := job.Spec{After: configured.After, FinishWithin: min(max(configured.FinishWithin, 0), job.MaxFinishWithin)}
+	clampedFinishWithin := min(max(configured.FinishWithin, 0), job.MaxFinishWithin)
+	kindOnly := job.Spec{After: configured.After, FinishWithin: clampedFinishWithin}
 	if f.badSpec != "" {
 		return kindOnly, nil
 	}
@@ -110,12 +117,7 @@ func (j Job) Problem() string {
 		return f.badSpec
 	}
 	parts := []string{f.badSpec}
-	invalidVariables := slices.Clone(f.badVariables)
-	if j.badName {
-		invalidVariables = append(invalidVariables, trigger.NameVariable)
-	}
-	slices.Sort(invalidVariables)
-	invalidVariables = slices.Compact(invalidVariables)
+	invalidVariables := j.invalidVariables()
 	if len(invalidVariables) > 0 {
 		parts = append(parts, fmt.Sprintf("invalid value of %s: see `%s`", strings.Join(invalidVariables, " and "), f.Command("scan", f.Name)))
 	}
@@ -135,6 +137,17 @@ func (j Job) Problem() string {
 	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
 }
 
+// invalidVariables returns the names of the job's invalid variables other than SOLOTICK_SPEC, sorted and
+// each once.
+func (j Job) invalidVariables() []string {
+	names := slices.Clone(j.Function.badVariables)
+	if j.badName {
+		names = append(names, trigger.NameVariable)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // unlockedRunsWarning says which scheduled events run the handler without the lock while the settings
 // are invalid, or returns "". There are two cases: a job without a trigger whose function has an enabled
 // trigger that takes no lock, and a constant input while [trigger.InputsVariable] is not a JSON array.
@@ -146,11 +159,11 @@ func (j Job) unlockedRunsWarning() string {
 	for _, t := range f.Triggers {
 		event, constantTime := f.Config.Predict(t.Source)
 		runsUnlocked := !t.Disabled && event.Guarantee == trigger.Unlocked && !constantTime
-		if j.Trigger.ARN == "" && runsUnlocked {
+		if !j.hasTrigger() && runsUnlocked {
 			return "meanwhile, " + t.Name() + " runs the handler without the lock"
 		}
 	}
-	if j.Tickless() && f.Config.Garbled() {
+	if j.Tickless() && f.Config.Garbled() { // the list of constant inputs is not a JSON array
 		return "its events fail, but an older layer or library runs them without the lock"
 	}
 	return ""
@@ -165,9 +178,11 @@ func (j Job) triggerProblem() string {
 		text, _ := f.continuationProblem(j.Trigger) // "" unless the job is long
 		return text
 	}
-	neverLocks := j.Trigger.ARN == "" && j.Spec.After == ""
-	t, enabled := f.firstEnabled()
-	if neverLocks && f.Config.Native() && enabled {
+	// A job without a trigger means that none of the function's triggers takes a lock.
+	neverLocks := !j.hasTrigger() && j.Spec.After == ""
+	callsStart := f.Config.Native()
+	t, hasEnabledTrigger := f.firstEnabledTrigger()
+	if neverLocks && callsStart && hasEnabledTrigger {
 		return fmt.Sprintf("the input of %s is rejected by solotick.Start: see `%s`", t.Name(), f.Command("scan", f.Name))
 	}
 	return ""

@@ -122,7 +122,7 @@ func newFinder(ctx context.Context, cfg aws.Config, q Query, from Position) *fin
 // [Function.Partial]. To cover a large account under a deadline, use [Continue].
 func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	found, err := find(ctx, cfg, q)
-	if err != nil || !slices.ContainsFunc(found, (*Function).hasAfter) {
+	if err != nil || !slices.ContainsFunc(found, (*Function).hasAfter) { // there is no After to resolve
 		return found, err
 	}
 	all, err := withUpstream(ctx, cfg, q, found)
@@ -165,7 +165,7 @@ func (f *finder) search(parent context.Context) ([]*Function, error) {
 		return nil, err
 	}
 	f.Cache.keepUnchanged(summaries)
-	f.readTargets(ctx, rules, summaries)
+	f.readTargets(ctx, rules, summaries) // gives the functions their triggers, and adds aliases and versions
 	found := slices.Collect(maps.Values(f.functions))
 	found = slices.DeleteFunc(found, func(fn *Function) bool { return !f.inResult(fn) })
 	for _, fn := range found {

@@ -80,7 +80,7 @@ func (f *Function) Target() string { return strings.TrimSuffix(f.Name+":"+f.Qual
 
 // Lock returns the name of the lock for a [trigger.Event.Trigger].
 func (f *Function) Lock(name string) string {
-	lock, _ := f.lock(name)
+	lock, _ := f.checkedLock(name)
 	return lock
 }
 
@@ -141,16 +141,16 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 		sources = append(sources, t.Source)
 	}
 	full := f.Config.SuggestInputs(sources...)
-	value, err := trigger.FitInputs(full, f.environmentSize)
+	fitted, err := trigger.FitInputs(full, f.environmentSize)
 	switch {
 	case err != nil:
 		return "", []Problem{{Code: "input", Text: err.Error(), Warning: true}}
-	case value != full:
+	case fitted != full: // it fits only with hashes in place of inputs
 		text := "its inputs exceed Lambda's limit for variables, so the suggested " + trigger.InputsVariable +
 			" lists hashes: use the current layer, because an old layer runs those inputs without the lock"
-		return value, []Problem{{Code: "input", Text: text, Warning: true}}
+		return fitted, []Problem{{Code: "input", Text: text, Warning: true}}
 	}
-	return value, nil
+	return fitted, nil
 }
 
 // splitARN separates a function ARN from its qualifier, which is "" for $LATEST. Both results are ""
@@ -187,9 +187,9 @@ func newFunction(c types.FunctionConfiguration) *Function {
 // readEnvironment sets Layer, reads the function's settings, and decides whether and how it is adopted.
 // If the variables cannot be decrypted, a function with the layer counts as adopted, with a warning.
 func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []types.Layer) {
-	for _, l := range layers {
-		if strings.Contains(aws.ToString(l.Arn), ":layer:"+installation.Name+":") {
-			f.Layer = *l.Arn
+	for _, layer := range layers {
+		if strings.Contains(aws.ToString(layer.Arn), ":layer:"+installation.Name+":") {
+			f.Layer = *layer.Arn
 		}
 	}
 	if env.Error != nil { // without the variables, only the layer suggests that the function is adopted
@@ -231,6 +231,9 @@ func (f *Function) readSettings(variables map[string]string) {
 
 // classify sets Managed, Adopted and Incomplete for a function that does not use the Go library. The
 // arguments are its wrapper script and its lock table, which can be empty.
+//
+// At most one of the three is set. Unless the function is Managed, it is Adopted if it starts the wrapper, and
+// Incomplete if it has only the layer.
 func (f *Function) classify(script, table string) {
 	wrapped := script == describe.WrapperPath
 	hasLayer := f.Layer != ""
@@ -238,7 +241,8 @@ func (f *Function) classify(script, table string) {
 	// has neither the wrapper nor the layer.
 	lacksWrapperAndLayer := !wrapped && !hasLayer
 	locksOnItsOwn := table != "" && (!isShared(table) || lacksWrapperAndLayer)
-	f.Managed = f.Config.Named() || locksOnItsOwn
+	isNamedJob := f.Config.Named() // SOLOTICK_SPEC has a name
+	f.Managed = isNamedJob || locksOnItsOwn
 	f.Adopted = wrapped && !f.Managed
 	f.Incomplete = hasLayer && !wrapped && !f.Managed
 }
@@ -249,7 +253,7 @@ func (f *Function) checkWrapper(script string) {
 	wrapped := script == describe.WrapperPath
 	switch {
 	case script == webAdapter: // readSettings has rejected it, so do not advise moving it
-	case f.Incomplete && script != "":
+	case f.Incomplete && script != "": // it has the layer, but starts another script
 		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", describe.WrapperVariable, script, describe.WrapperPath))
 	case script != "" && !wrapped:
 		f.reject("wrapper", "it has another wrapper: move the value of "+describe.WrapperVariable+" to SOLOTICK_WRAPPER")
@@ -260,15 +264,15 @@ func (f *Function) checkWrapper(script string) {
 
 // checkLayers records a problem if the function lacks the solotick layer, and either starts the wrapper
 // or has no room for the layer. It skips a container image, which has no runtime and no layers.
-func (f *Function) checkLayers(script string, layers int) {
+func (f *Function) checkLayers(script string, layerCount int) {
 	if f.Layer != "" || f.Runtime == "" {
 		return
 	}
 	switch {
 	case script == describe.WrapperPath:
 		f.reject("layer", "the solotick layer is missing: add the layer whose ARN is in the SSM parameter "+installation.LayerParameter)
-		f.lastProblem().mayRun = layers > 0 // another layer may contain the wrapper
-	case layers >= maxLayers:
+		f.lastProblem().mayRun = layerCount > 0 // another layer may contain the wrapper
+	case layerCount >= maxLayers:
 		f.reject("layer", fmt.Sprintf("it already has Lambda's maximum of %d layers: remove one", maxLayers))
 	}
 }
@@ -288,17 +292,23 @@ func (f *Function) checkPlatform(c types.FunctionConfiguration) {
 	if c.DurableConfig != nil {
 		f.reject("runtime", "the wrapper does not support durable functions")
 	}
-	if p := c.CapacityProviderConfig; p != nil {
-		instances := cmp.Or(p.LambdaManagedInstancesCapacityProviderConfig, &types.LambdaManagedInstancesCapacityProviderConfig{})
-		concurrentEvents := aws.ToInt32(instances.PerExecutionEnvironmentMaxConcurrency) != 1 // the default is higher
-		if concurrentEvents && !f.Go {
-			f.reject("runtime", "on Lambda Managed Instances, the wrapper cannot start with concurrent events: set PerExecutionEnvironmentMaxConcurrency to 1")
-		} else { // Lambda runs $LATEST.PUBLISHED, which the search has not read
-			f.warn("runtime", "on Lambda Managed Instances, the published version runs: make sure that it has the same settings")
-		}
+	if c.CapacityProviderConfig != nil {
+		f.checkManagedInstances(c.CapacityProviderConfig)
 	}
 	if c.VpcConfig != nil && len(c.VpcConfig.SubnetIds) > 0 {
 		f.warn("vpc", "it runs in a VPC: make sure that it can reach DynamoDB (for the lock) and EventBridge (for the run history)")
+	}
+}
+
+// checkManagedInstances records one problem of a function on Lambda Managed Instances. It rejects concurrent
+// events unless the function uses the Go library, and otherwise only warns.
+func (f *Function) checkManagedInstances(provider *types.CapacityProviderConfig) {
+	instances := cmp.Or(provider.LambdaManagedInstancesCapacityProviderConfig, &types.LambdaManagedInstancesCapacityProviderConfig{})
+	concurrentEvents := aws.ToInt32(instances.PerExecutionEnvironmentMaxConcurrency) != 1 // the default is higher
+	if concurrentEvents && !f.Go {
+		f.reject("runtime", "on Lambda Managed Instances, the wrapper cannot start with concurrent events: set PerExecutionEnvironmentMaxConcurrency to 1")
+	} else { // Lambda runs $LATEST.PUBLISHED, which the search has not read
+		f.warn("runtime", "on Lambda Managed Instances, the published version runs: make sure that it has the same settings")
 	}
 }
 
@@ -334,7 +344,8 @@ func (f *Function) checkRuntime() {
 func usesLibrary(getenv func(string) string) bool {
 	config, _ := trigger.LoadGo(getenv) // readSettings reports invalid settings
 	if config.Native() {
-		// A project stack's job also has a name, so a name and a table are not enough.
+		// The settings are for solotick.Start. A project stack's job also has a name and a table, so
+		// those are not enough.
 		return trigger.MarksGo(getenv)
 	}
 	hasSpecAndSharedTable := getenv(describe.Spec) != "" && isShared(getenv(trigger.TableVariable))

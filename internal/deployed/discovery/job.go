@@ -37,7 +37,7 @@ type Job struct {
 	Guarantee trigger.Guarantee
 
 	byTrigger []string // the job's name after each trigger that shares its lock
-	badName   bool     // see [Function.lock]
+	badName   bool     // see [Function.checkedLock]
 }
 
 // Jobs returns the jobs of the adopted functions, sorted by name. A function gets one job for each lock
@@ -48,7 +48,8 @@ func Jobs(functions []*Function) []Job {
 	for _, f := range functions {
 		for _, t := range f.Triggers {
 			event, _ := f.Config.Predict(t.Source)
-			if f.Adopted && event.Guarantee != trigger.Unlocked && !f.hasAfter() {
+			takesLock := event.Guarantee != trigger.Unlocked
+			if f.Adopted && takesLock && !f.hasAfter() {
 				set.add(newJob(f, t, event))
 			}
 		}
@@ -68,26 +69,25 @@ type jobSet struct {
 	jobs  []Job
 	index map[string]int      // the position in jobs, by lock
 	count map[string]int      // the number of jobs, by function name
-	locks map[string][]string // the locks that a trigger takes, by its [Function.jobName]
+	locks map[string][]string // the locks that a trigger takes, by its [Function.triggerJobName]
 }
 
-// add adds a job, or merges it with the job that has the same lock; see [Job.replaces]. Either way, the
-// name of j's trigger becomes another name of the resulting job.
+// add adds a job. If another job has the same lock, only one of the two stays; see [Job.replaces]. Either way,
+// the name of j's trigger becomes another name of the job that stays.
 func (s *jobSet) add(j Job) {
 	lock := j.Spec.Name
-	i, shared := s.index[lock]
-	if !shared {
+	i, lockHasJob := s.index[lock]
+	if !lockHasJob {
 		i = len(s.jobs)
 		s.jobs = append(s.jobs, j)
 		s.index[lock] = i
 		s.count[j.Function.Name]++
 	} else if j.replaces(s.jobs[i]) {
-		j.byTrigger = s.jobs[i].byTrigger
+		j.byTrigger = s.jobs[i].byTrigger // keep the earlier job's other names
 		s.jobs[i] = j
 	}
-	triggerName := j.Function.jobName(j.Trigger)
-	hasTrigger := j.Trigger.ARN != ""
-	if hasTrigger && !slices.Contains(s.locks[triggerName], lock) {
+	triggerName := j.Function.triggerJobName(j.Trigger)
+	if j.hasTrigger() && !slices.Contains(s.locks[triggerName], lock) {
 		s.locks[triggerName] = append(s.locks[triggerName], lock)
 		s.jobs[i].byTrigger = append(s.jobs[i].byTrigger, triggerName)
 	}
@@ -96,7 +96,7 @@ func (s *jobSet) add(j Job) {
 // replaces reports whether j should take the place of an earlier job with the same lock. It should if it
 // has a trigger and the earlier trigger is disabled, or if only j has ticks and its trigger is enabled.
 func (j Job) replaces(earlier Job) bool {
-	followsDisabled := earlier.Trigger.Disabled && j.Trigger.ARN != ""
+	followsDisabled := earlier.Trigger.Disabled && j.hasTrigger()
 	addsTicks := earlier.Tickless() && !j.Tickless() && !j.Trigger.Disabled
 	return followsDisabled || addsTicks
 }
@@ -104,13 +104,15 @@ func (j Job) replaces(earlier Job) bool {
 // shortenNames replaces each job's full name with a shorter one that selects only this job. A
 // function's only job gets the function's name. A trigger's only job gets the trigger's name instead of
 // an input hash.
+//
+// For example, "report#tick" becomes "report" if the function has no other job.
 func (s *jobSet) shortenNames() {
 	for i := range s.jobs {
 		j := &s.jobs[i]
 		// Drop the name of a trigger that takes several locks. That name can also be the full name of
 		// one of the jobs, and must then select only that job.
 		j.byTrigger = slices.DeleteFunc(j.byTrigger, func(name string) bool { return len(s.locks[name]) > 1 })
-		triggerName := j.Function.jobName(j.Trigger)
+		triggerName := j.Function.triggerJobName(j.Trigger)
 		hasInputHash := strings.Contains(j.Name, "input/")
 		switch {
 		case s.count[j.Function.Name] == 1:
@@ -125,7 +127,7 @@ func (s *jobSet) shortenNames() {
 // trigger's schedule, or no schedule if that is invalid. A job with After keeps the schedule in its
 // settings, unless it has inherited one from several upstream jobs; see [resolveAfter].
 func newJob(f *Function, t Trigger, event trigger.Event) Job {
-	lock, valid := f.lock(event.Trigger)
+	lock, validName := f.checkedLock(event.Trigger)
 	spec, _ := f.settings() // Job.Problem reports the error
 	spec.Name = lock
 	spec.Timeout = f.Timeout
@@ -135,7 +137,8 @@ func newJob(f *Function, t Trigger, event trigger.Event) Job {
 	}
 	if spec.After != "" {
 		spec.After = cmp.Or(f.after.locks, spec.After) // the locks are known only after [resolveAfter]
-		if f.after.cron != "" {
+		inheritsSchedule := f.after.cron != ""
+		if inheritsSchedule {
 			spec.Schedule = f.after.cron
 			spec.TimeZone = f.after.zone
 		}
@@ -146,25 +149,27 @@ func newJob(f *Function, t Trigger, event trigger.Event) Job {
 		spec.Schedule = ""
 		spec.TimeZone = ""
 	}
-	j := Job{Spec: spec, Function: f, Trigger: t, Guarantee: event.Guarantee, badName: !valid}
+	j := Job{Spec: spec, Function: f, Trigger: t, Guarantee: event.Guarantee, badName: !validName}
 	j.Name = j.fullName()
 	return j
 }
 
-// jobName names a job after its trigger: FUNCTION[#alias/ALIAS]#TRIGGER.
-func (f *Function) jobName(t Trigger) string {
-	return f.Name + f.suffix(f.Lock("")) + "#" + t.Name()
+// triggerJobName names a job after its trigger: FUNCTION[#alias/ALIAS]#TRIGGER.
+func (f *Function) triggerJobName(t Trigger) string {
+	aliasSuffix := f.lockSuffix(f.Lock("")) // the name of a lock without a trigger has only the alias
+	return f.Name + aliasSuffix + "#" + t.Name()
 }
 
 // fullName returns a name that selects only this job: the function's name and the lock's suffix. A lock
 // without a suffix gets "#tick", because the function's name alone matches all its jobs.
 func (j Job) fullName() string {
-	return j.Function.Name + cmp.Or(j.Function.suffix(j.Spec.Name), "#tick")
+	return j.Function.Name + cmp.Or(j.Function.lockSuffix(j.Spec.Name), "#tick")
 }
 
-// suffix returns the part of a lock's name that identifies the alias and the trigger, such as
+// lockSuffix returns the part of a lock's name that identifies the alias and the trigger, such as
 // "#alias/live#rule/nightly". It is "" if the lock's name has neither.
-func (f *Function) suffix(lock string) string {
+func (f *Function) lockSuffix(lock string) string {
+	// A lock's name starts with the configured name, or else with the function's ARN.
 	return strings.TrimPrefix(strings.TrimPrefix(lock, f.Config.Name), f.ARN)
 }
 
@@ -174,7 +179,7 @@ func (j Job) Matches(name string) bool {
 	f := j.Function
 	names := []string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}
 	names = append(names, j.byTrigger...)
-	if j.Trigger.ARN != "" {
+	if j.hasTrigger() {
 		names = append(names, f.Target()+"#"+j.Trigger.Name())
 	}
 	return slices.Contains(names, name)
@@ -200,11 +205,14 @@ func Bypassing(functions []*Function, name, lock string) (Trigger, bool) {
 			if f.Name != FunctionName(name) || t.Disabled || f.Config.Native() {
 				continue
 			}
-			if event, _ := f.Config.Predict(t.Source); f.Adopted && event.Guarantee != trigger.Unlocked {
-				continue // the trigger still takes a lock
+			event, _ := f.Config.Predict(t.Source)
+			stillTakesLock := f.Adopted && event.Guarantee != trigger.Unlocked
+			if stillTakesLock {
+				continue
 			}
+			// The trigger runs without a lock. Its job's name or lock shows whether it was this job's trigger.
 			wasOnlyJob := name == f.Name
-			if wasOnlyJob || name == f.jobName(t) || f.wouldLock(t, lock) {
+			if wasOnlyJob || name == f.triggerJobName(t) || f.wouldLock(t, lock) {
 				return t, true
 			}
 		}
@@ -241,10 +249,13 @@ func FunctionName(name string) string {
 // Tickless reports whether the job's trigger sends a constant input, which has no tick.
 func (j Job) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
 
+// hasTrigger reports whether a rule or schedule takes the job's lock.
+func (j Job) hasTrigger() bool { return j.Trigger.ARN != "" }
+
 // Payload returns the event that the job's trigger would send for a tick. It fails for a job that has
 // neither a trigger nor After.
 func (j Job) Payload(tick events.Tick) ([]byte, error) {
-	if j.Trigger.ARN == "" && j.Spec.After == "" {
+	if !j.hasTrigger() && j.Spec.After == "" {
 		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so solotick does not know which event to send: see `%s`", j.Name, j.Function.Command("scan", j.Function.Name))
 	}
 	return j.Function.Config.Payload(j.Trigger.Source, tick)

@@ -8,7 +8,7 @@ import (
 // whether there is such a problem. Unlike the function's own error, it does not quote the input, which
 // can be secret. A function that is not a long job has no such problem.
 func (f *Function) continuationProblem(t Trigger) (string, bool) {
-	err := f.Config.CheckSource(t.Source)
+	err := f.Config.CheckSource(t.Source) // fails if a long job cannot use the trigger's input
 	if err == nil {
 		return "", false
 	}

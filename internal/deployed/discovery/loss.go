@@ -47,6 +47,7 @@ func Loss(functions []*Function, name, triggerName string) (reason string, bypas
 			t := f.unlocked[i]
 			return t.name + " invokes " + t.target + ", which lacks solotick, so runs can overlap and ignore a pause", true
 		}
+		// The trigger has not been deleted if it only cannot be decrypted, or if it takes another lock.
 		unreadable := slices.ContainsFunc(f.encrypted, matches)
 		takesLock := func(t Trigger) bool {
 			event, _ := f.Config.Predict(t.Source)

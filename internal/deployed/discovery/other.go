@@ -42,7 +42,8 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 		}
 	}
 	hasFailed := func() bool { return len(f.failures) > 0 }
-	unread := rotate(ctx, f, "", byTarget, hasFailed, func(all []types.ScheduleSummary) {
+	// Read each target's schedules, because only a full read shows whether a schedule is recurring.
+	unread := readInRotation(ctx, f, "", byTarget, hasFailed, func(all []types.ScheduleSummary) {
 		schedules, complete := f.readSchedules(ctx, "", all)
 		f.mu.Lock()
 		defer f.mu.Unlock()

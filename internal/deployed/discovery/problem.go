@@ -54,35 +54,35 @@ func (f *Function) Problems() []Problem {
 }
 
 // triggerProblems returns the problems of one trigger's input, lock and schedule.
-func (f *Function) triggerProblems(t Trigger) (all []Problem) {
+func (f *Function) triggerProblems(t Trigger) (problems []Problem) {
 	event, constantTime := f.Config.Predict(t.Source)
 	if text, found := f.continuationProblem(t); found {
-		all = append(all, Problem{Code: "input", Text: text, Warning: t.Disabled})
+		problems = append(problems, Problem{Code: "input", Text: text, Warning: t.Disabled})
 	} else if event.Guarantee == trigger.Unlocked {
-		all = append(all, f.unlockedInput(t, constantTime))
+		problems = append(problems, f.unlockedInput(t, constantTime))
 	}
-	_, validName := f.lock(event.Trigger)
+	_, validName := f.checkedLock(event.Trigger)
 	alreadyReported := slices.Contains(f.badVariables, trigger.NameVariable)
 	if !validName && !alreadyReported { // the name is valid alone, so the suffix makes it too long
 		text := fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)
-		all = append(all, Problem{Code: "settings", Text: text})
+		problems = append(problems, Problem{Code: "settings", Text: text})
 	}
 	if f.Config.IgnoresTick(t.Source) {
 		text := fmt.Sprintf(`the input of %s is a default event with extra fields, so the current layer runs a duplicate delivery again: to run once per tick, remove "version" from the input`, t.Name())
-		all = append(all, Problem{Code: "input", Text: text, Warning: true})
+		problems = append(problems, Problem{Code: "input", Text: text, Warning: true})
 	}
 	if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {
 		text := fmt.Sprintf("missed ticks of %s cannot be detected: %v", t.Name(), err)
-		all = append(all, Problem{Code: "schedule", Text: text, Warning: true})
+		problems = append(problems, Problem{Code: "schedule", Text: text, Warning: true})
 	}
-	return all
+	return problems
 }
 
 // unlockedInput describes a trigger whose input takes no lock, or has a constant time. It is only a
 // warning if the trigger is disabled, or if unreadable variables may declare the input.
 func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 	risk := "bypasses the lock, even during a pause"
-	if f.Config.Native() {
+	if f.Config.Native() { // the function calls solotick.Start
 		risk = "is rejected by solotick.Start"
 	}
 	if constantTime {

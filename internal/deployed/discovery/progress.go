@@ -85,7 +85,8 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 	if slices.ContainsFunc(found, (*Function).hasAfter) {
 		resolveAfter(found)
 	}
-	result := Result{Functions: found, Next: f.next, Behind: f.behind, listed: len(f.timedOut) == 0, partial: map[string]bool{}}
+	listingsFinished := len(f.timedOut) == 0
+	result := Result{Functions: found, Next: f.next, Behind: f.behind, listed: listingsFinished, partial: map[string]bool{}}
 	for _, fn := range found {
 		// Count a function once, even if several of its aliases are partial.
 		if fn.Partial && !result.partial[fn.Name] {
@@ -97,7 +98,7 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 		actions := slices.Sorted(maps.Keys(f.timedOut))
 		result.Behind = actions[0] + " did not finish in time"
 	}
-	return result, cmp.Or(f.failures...)
+	return result, cmp.Or(f.failures...) // the first failure, or nil
 }
 
 // hasUsed reports whether the search has used a percentage of its time. It is false without a deadline.
@@ -158,12 +159,14 @@ func (f *finder) recordFailure(ctx context.Context, err error) {
 	}
 }
 
-// rotate calls read concurrently for the items, in the order of their keys. It starts at the key where
+// readInRotation calls read concurrently for the items, in the order of their keys. It starts at the key where
 // the last search stopped in the named list, and wraps around. Repeated searches thus reach every item.
 //
 // It stops early if ctx is canceled or stop returns true, and returns the unread items. It calls stop
 // with f.mu held. It stores the key for the next search in f.next, unless the list's name is empty.
-func rotate[T any](ctx context.Context, f *finder, list string, items map[string]T, stop func() bool, read func(T)) (unread []T) {
+//
+// For example, if the keys are a, b and c, and the stored position is b, the reads start in the order b, c, a.
+func readInRotation[T any](ctx context.Context, f *finder, list string, items map[string]T, stop func() bool, read func(T)) (unread []T) {
 	keys := slices.Sorted(maps.Keys(items))
 	start, _ := slices.BinarySearch(keys, f.from[list])
 	keys = slices.Concat(keys[start:], keys[:start])
@@ -176,8 +179,8 @@ func rotate[T any](ctx context.Context, f *finder, list string, items map[string
 			unread = append(unread, items[key])
 		}
 	}
-	// Store the first unfinished key after the first batch of concurrent reads, if there is one. An
-	// unfinished read of that batch had all the time, so starting with it again would block the list.
+	// The next search starts at the first unfinished key, but never at one of the reads that started first.
+	// Such a read had all the time and still did not finish, so starting with it would block the list.
 	firstBatch := min(started, readers)
 	firstUnfinished := slices.Index(finished[firstBatch:], false)
 	if firstUnfinished >= 0 && list != "" {

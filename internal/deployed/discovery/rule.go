@@ -41,7 +41,7 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	var all []Trigger
 	var failed error
 	hasFailed := func() bool { return failed != nil }
-	unread := rotate(ctx, f, "rules", rules, hasFailed, func(r types.Rule) {
+	unread := readInRotation(ctx, f, "rules", rules, hasFailed, func(r types.Rule) {
 		triggers, err := f.readRule(ctx, r)
 		f.mu.Lock()
 		defer f.mu.Unlock()

@@ -93,29 +93,29 @@ func (f *finder) listSchedules(ctx context.Context) (all []types.ScheduleSummary
 
 // readSchedules returns the recurring schedules of one target, and whether it read them all. It takes
 // unchanged schedules from the cache, and reads the [oldestSchedules] before the others. The list
-// argument names the position from which the others are read; see [rotate].
+// argument names the position from which the others are read; see [readInRotation].
 //
 // It stops after a failed request. Unless the query has Names, it also stops after [maxOneTime]
 // one-time schedules.
 func (f *finder) readSchedules(ctx context.Context, list string, all []types.ScheduleSummary) (triggers []Trigger, complete bool) {
 	uncached := map[string]types.ScheduleSummary{} // the keys sort by age
-	for _, s := range all {
-		cached, isCached := f.Cache.get(aws.ToString(s.Arn))
+	for _, summary := range all {
+		cached, isCached := f.Cache.get(aws.ToString(summary.Arn))
 		if !isCached {
-			key := fmt.Sprintf("%020d %s", aws.ToTime(s.CreationDate).UnixMilli(), aws.ToString(s.Arn))
-			uncached[key] = s
+			key := fmt.Sprintf("%020d %s", aws.ToTime(summary.CreationDate).UnixMilli(), aws.ToString(summary.Arn))
+			uncached[key] = summary
 		} else if cached.recurring != nil {
 			triggers = append(triggers, scheduleTrigger(cached.recurring))
 		}
 	}
-	oneTime := 0
+	oneTimeCount := 0 // also counts deleted schedules
 	failed := false
 	stop := func() bool {
-		tooManyOneTime := len(f.Names) == 0 && oneTime >= maxOneTime
+		tooManyOneTime := len(f.Names) == 0 && oneTimeCount >= maxOneTime
 		return failed || tooManyOneTime
 	}
-	read := func(s types.ScheduleSummary) {
-		t, recurring, err := f.readSchedule(ctx, s)
+	read := func(summary types.ScheduleSummary) {
+		t, recurring, err := f.readSchedule(ctx, summary)
 		f.recordFailure(ctx, err)
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -125,19 +125,27 @@ func (f *finder) readSchedules(ctx context.Context, list string, all []types.Sch
 		case recurring:
 			triggers = append(triggers, t)
 		default:
-			oneTime++
+			oneTimeCount++
 		}
 	}
 	// Move the oldest schedules out of uncached, so that every search reads them first.
+	oldest := removeOldest(uncached)
+	unreadOldest := readInRotation(ctx, f, "", oldest, stop, read)
+	unreadOthers := readInRotation(ctx, f, list, uncached, stop, read)
+	allRead := len(unreadOldest)+len(unreadOthers) == 0
+	return triggers, allRead && !failed
+}
+
+// removeOldest deletes the first [oldestSchedules] keys from a map whose keys sort by age, and returns those
+// schedules under the same keys.
+func removeOldest(schedules map[string]types.ScheduleSummary) map[string]types.ScheduleSummary {
 	oldest := map[string]types.ScheduleSummary{}
-	byAge := slices.Sorted(maps.Keys(uncached))
+	byAge := slices.Sorted(maps.Keys(schedules))
 	for _, key := range byAge[:min(len(byAge), oldestSchedules)] {
-		oldest[key] = uncached[key]
-		delete(uncached, key)
+		oldest[key] = schedules[key]
+		delete(schedules, key)
 	}
-	unreadOldest := rotate(ctx, f, "", oldest, stop, read)
-	unreadOthers := rotate(ctx, f, list, uncached, stop, read)
-	return triggers, len(unreadOldest)+len(unreadOthers) == 0 && !failed
+	return oldest
 }
 
 // readSchedule reads and caches a schedule. It reports false for a schedule that is deleted or fires

@@ -26,9 +26,9 @@ func (t *targeted) qualifiers() []string {
 	return slices.Compact(all)
 }
 
-// group returns the listed functions that are the target of a rule or schedule, by unqualified ARN. It
+// groupByFunction returns the listed functions that are the target of a rule or schedule, by unqualified ARN. It
 // ignores the triggers of any other target.
-func (f *finder) group(rules []Trigger, schedules []types.ScheduleSummary) map[string]*targeted {
+func (f *finder) groupByFunction(rules []Trigger, schedules []types.ScheduleSummary) map[string]*targeted {
 	all := map[string]*targeted{}
 	getOrAdd := func(target string) (_ *targeted, qualifier string) {
 		arn, qualifier := splitARN(target)
@@ -51,7 +51,8 @@ func (f *finder) group(rules []Trigger, schedules []types.ScheduleSummary) map[s
 }
 
 // needsNoRequest reports whether a function can be read from the listings and the cache alone. All its
-// triggers must target $LATEST, and its schedules must be cached unless the search does not select it.
+// triggers must target $LATEST, because an alias or version takes a request. If the search selects the
+// function, all its schedules must also be cached.
 func (f *finder) needsNoRequest(t *targeted) bool {
 	onlyLatest := slices.Equal(t.qualifiers(), []string{""})
 	if !onlyLatest {
@@ -61,6 +62,7 @@ func (f *finder) needsNoRequest(t *targeted) bool {
 		_, cached := f.Cache.get(aws.ToString(s.Arn))
 		return !cached
 	}
+	// The search does not read the schedules of a function that it does not select.
 	return !f.selects(t.function) || !slices.ContainsFunc(t.schedules[""], uncached)
 }
 
@@ -79,8 +81,9 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 	upstream := map[string]*targeted{}
 	adopted := map[string]*targeted{}
 	unadopted := map[string]*targeted{}
-	for _, t := range f.group(rules, schedules) {
+	for _, t := range f.groupByFunction(rules, schedules) {
 		fn := t.function
+		// After can also name a job by its configured lock name.
 		lockIsUpstream := fn.Config.Name != "" && isUpstream[FunctionName(fn.Config.Name)]
 		switch {
 		case f.needsNoRequest(t):
@@ -100,7 +103,7 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 	}
 	unread := f.readList(ctx, "adopted", adopted, adoptedShare)
 	read := len(adopted) - unread
-	tooSlow := read*maxSearches < len(adopted)
+	tooSlow := read*maxSearches < len(adopted) // at this rate, maxSearches searches would not read them all
 	if tooSlow && len(f.failures) == 0 {
 		f.behind = fmt.Sprintf("only %d of %d adopted functions were read", read, len(adopted))
 	}
@@ -109,9 +112,9 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 
 // readList reads functions until a percentage of the search's time has passed, or [maxFailures]
 // requests have failed. It marks the unread functions as partial, and returns their number.
-func (f *finder) readList(ctx context.Context, list string, all map[string]*targeted, percent int) int {
-	stop := func() bool { return len(f.failures) >= maxFailures || f.hasUsed(percent) }
-	unread := rotate(ctx, f, list, all, stop, func(t *targeted) { f.readTargeted(ctx, t) })
+func (f *finder) readList(ctx context.Context, list string, targets map[string]*targeted, stopAtPercent int) int {
+	stop := func() bool { return len(f.failures) >= maxFailures || f.hasUsed(stopAtPercent) }
+	unread := readInRotation(ctx, f, list, targets, stop, func(t *targeted) { f.readTargeted(ctx, t) })
 	for _, t := range unread {
 		t.function.Partial = true
 	}

@@ -23,11 +23,13 @@ func (f *Function) scheduleWarnings() (all []Problem) {
 			continue
 		}
 		monitoredTrigger := monitored[f.Lock(event.Trigger)]
-		if monitoredTrigger.ARN != "" && monitoredTrigger.ARN != t.ARN {
+		anotherIsMonitored := monitoredTrigger.ARN != "" && monitoredTrigger.ARN != t.ARN
+		if anotherIsMonitored {
 			warn(fmt.Sprintf("missed ticks of %s cannot be detected, because it shares a lock with %s: %s", t.Name(), monitoredTrigger.Name(), f.separateLocks()))
 		}
 		text := schedule.WindowWarning(job.Spec{Schedule: t.Schedule, TimeZone: t.TimeZone}, t.Window, time.Now())
-		if text != "" && event.Guarantee != trigger.OneAtATime { // runs without ticks have no order
+		hasTicks := event.Guarantee != trigger.OneAtATime
+		if text != "" && hasTicks { // runs without ticks have no order
 			warn(t.Name() + ": " + text)
 		}
 	}
@@ -36,7 +38,7 @@ func (f *Function) scheduleWarnings() (all []Problem) {
 
 // separateLocks says how to get all of a function's schedules monitored.
 func (f *Function) separateLocks() string {
-	if f.Config.Native() {
+	if f.Config.Native() { // under solotick.Start, all triggers share one lock
 		return "use one schedule, or one function for each schedule"
 	}
 	return "use one schedule, or give each schedule a different input"

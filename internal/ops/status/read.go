@@ -36,8 +36,9 @@ func Read(ctx context.Context, c *operator.Client, jobs []health.Job) ([]Status,
 		all[i] = r.status
 		withoutUpstream[i] = r.status.health
 	}
-	for i, r := range c.WithUpstream(ctx, jobs, withoutUpstream) {
-		all[i] = all[i].withHealth(r)
+	// A job with After is waiting or overdue depending on its upstream jobs, so it needs all reports.
+	for i, report := range c.WithUpstream(ctx, jobs, withoutUpstream) {
+		all[i] = all[i].withHealth(report)
 	}
 	if c.Stack == "" { // without a stack, a name may be a typo
 		suggestNames(ctx, c, all)
@@ -58,22 +59,22 @@ func readJob(ctx context.Context, c *operator.Client, j health.Job) reading {
 	if err != nil && !isBroken {
 		return reading{lockErr: err}
 	}
-	j = j.WithLockError(err)
+	j = j.WithLockError(err) // err is nil, or says why the item is not a lock
 	due, dueErr := c.DueTimes(ctx, j, lock)
 	now := c.Now()
 	report, _ := c.AssessAlone(ctx, j, lock, &due, now)
-	r := reading{status: statusOf(j, report, due.Next(now), now), dueErr: errors.Join(dueErr, due.Unknown)}
+	result := reading{status: statusOf(j, report, due.Next(now), now), dueErr: errors.Join(dueErr, due.Unknown)}
 	if isBroken {
-		r.status.State = "broken"
-		r.status.Faults = []string{broken.Error()}
-	} else if r.status.State == "running" && c.HolderResponded(ctx, j, lock) {
-		r.status.State = "dead"
+		result.status.State = "broken"
+		result.status.Faults = []string{broken.Error()}
+	} else if result.status.State == "running" && c.HolderResponded(ctx, j, lock) {
+		result.status.State = "dead"
 	}
 	hasDeadLetterQueue := j.Failed != "" || j.Undelivered != ""
 	if hasDeadLetterQueue {
-		r.status.Letters, r.countErr = deadletter.Count(ctx, c.AWS, j)
+		result.status.Letters, result.countErr = deadletter.Count(ctx, c.AWS, j)
 	}
-	return r
+	return result
 }
 
 // suggestNames sets [Status.Near] for the jobs that have no lock item. It scans the table at most once.
@@ -101,7 +102,8 @@ func jobWarnings(jobs []health.Job, all []Status) (warnings []string) {
 	return warnings
 }
 
-// readWarnings reports only the first error of each kind, because all jobs usually fail for the same reason.
+// readWarnings returns at most three warnings: about dead letters, due times and missed ticks that could not
+// be read. Each has only the first such error, because all jobs usually fail for the same reason.
 func readWarnings(readings []reading) (warnings []string) {
 	var countErr, dueErr, missedErr error
 	for _, r := range readings {

@@ -53,6 +53,8 @@ type terminalTable struct {
 // layOut chooses the columns and their widths, and leaves the remaining room for the details. It omits
 // the optional columns that are empty or do not fit. It never shortens a name, because commands need the
 // whole name.
+//
+// The columns of names and health levels are always present.
 func layOut(s show.Screen, names, levels column, optional ...column) terminalTable {
 	t := terminalTable{Screen: s, room: s.Width}
 	add := func(c column, width int) {

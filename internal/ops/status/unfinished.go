@@ -38,14 +38,14 @@ func (j Status) withUnfinished() Status {
 	j.Truncated = list.Incomplete
 	j.Notices = list.Notices()
 	j.Unfinished = nil
-	for _, e := range list.Entries {
-		kind := strings.ReplaceAll(e.Label(), " ", "_")
-		j.Unfinished = append(j.Unfinished, Work{Kind: kind, First: e.First, Last: e.Last, Text: e.Text()})
+	for _, entry := range list.Entries {
+		kind := strings.ReplaceAll(entry.Label(), " ", "_")
+		j.Unfinished = append(j.Unfinished, Work{Kind: kind, First: entry.First, Last: entry.Last, Text: entry.Text()})
 	}
 	// The lock item may still list skipped items that are no longer unfinished work. Omit them.
 	var unfinishedItems []events.SkippedItem
-	for _, e := range list.All() {
-		unfinishedItems = append(unfinishedItems, e.Items...)
+	for _, entry := range list.All() {
+		unfinishedItems = append(unfinishedItems, entry.Items...)
 	}
 	notListed := func(item events.SkippedItem) bool { return !slices.Contains(unfinishedItems, item) }
 	j.Skipped = slices.DeleteFunc(health.Skipped(j.health.Lock), notListed)
@@ -57,13 +57,13 @@ func (j Status) withUnfinished() Status {
 func (j Status) addUnfinished(add func(name string, c show.Cell)) {
 	list := j.health.Unfinished()
 	explained := map[string]bool{}
-	for _, e := range list.Entries {
-		if e.Kind == health.KindUnfinished { // the rows of the job's state describe it
+	for _, entry := range list.Entries {
+		if entry.Kind == health.KindUnfinished { // the rows of the job's state describe it
 			continue
 		}
-		highlight := e.Level != health.Healthy || e.Kind == health.KindGap
-		add(e.Label(), show.Cell{Text: e.Text() + ".", Highlight: highlight})
-		for i, step := range e.Steps(j.Job) {
+		highlight := entry.Level != health.Healthy || entry.Kind == health.KindGap
+		add(entry.Label(), show.Cell{Text: entry.Text() + ".", Highlight: highlight})
+		for i, step := range entry.Steps(j.Job) {
 			switch {
 			case !explained[step.Text]:
 				add("", show.Cell{Text: step.Text})
@@ -99,21 +99,21 @@ func inline(c show.Cell) string {
 
 // unfinishedSummary returns a suffix for [Status.summary], such as "; 2 missed ticks; gap". It has one
 // label for each kind of unfinished work that the job's state does not show.
-func (j Status) unfinishedSummary() (c show.Cell) {
+func (j Status) unfinishedSummary() (suffix show.Cell) {
 	var seen []health.Kind
-	for _, e := range j.health.Unfinished().Entries {
-		if label := j.label(e); label != "" && !slices.Contains(seen, e.Kind) {
-			seen = append(seen, e.Kind)
-			c.Text += "; " + label
-			c.Highlight = c.Highlight || e.Level != health.Healthy
+	for _, entry := range j.health.Unfinished().Entries {
+		if label := j.kindSummary(entry); label != "" && !slices.Contains(seen, entry.Kind) {
+			seen = append(seen, entry.Kind)
+			suffix.Text += "; " + label
+			suffix.Highlight = suffix.Highlight || entry.Level != health.Healthy
 		}
 	}
-	return c
+	return suffix
 }
 
-// label summarizes all of the job's entries that have the same kind as e, as in "2 missed ticks". It returns
+// kindSummary summarizes all of the job's entries that have the same kind as e, as in "2 missed ticks". It returns
 // "" for the job's current problem, which its state already shows, and if no missed ticks are counted.
-func (j Status) label(e health.Entry) string {
+func (j Status) kindSummary(e health.Entry) string {
 	missed, _ := health.CountMissed(j.Missed)
 	switch {
 	case e.Kind == health.KindUnfinished, e.Kind == health.KindMissed && missed == 0:

@@ -7,8 +7,8 @@ import (
 	"github.com/solotick/solotick/internal/schedule"
 )
 
-// windowWarnings names the jobs of a stack whose flexible window is too long. Discovery reports the
-// windows of adopted functions.
+// windowWarnings returns a warning for each enabled job of a stack whose flexible window is too long. It skips
+// adopted functions, because discovery reports their windows.
 func windowWarnings(jobs []health.Job, now time.Time) (warnings []string) {
 	for _, j := range jobs {
 		if j.Adopted() || j.Disabled {

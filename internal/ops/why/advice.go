@@ -28,16 +28,17 @@ func chooseAdvice(f *Facts, s story) []Step {
 	return []Step{{Text: tickVerdict(f, s)}}
 }
 
-// copyProgress returns the steps that copy the old lock's progress, if the job may have been renamed. They
-// replace a suggested run, which would repeat earlier work. Any other suggested command follows them.
+// copyProgress returns the steps that copy the old lock's progress if the job may have been renamed, and
+// otherwise nil. The main finding's suggested command follows them, unless it runs the job, which would repeat
+// earlier work.
 func copyProgress(f *Facts, s story) (steps []Step) {
 	if !f.mayBeRenamed() {
 		return nil
 	}
-	text, moves := health.MoveProgress(f.Spec.Name, f.State, *f.Replaced, f.Now)
+	explanation, moves := health.MoveProgress(f.Spec.Name, f.State, *f.Replaced, f.Now)
 	for i, move := range moves {
-		if i == 0 {
-			move.Text = text + " " + move.Text
+		if i == 0 { // the first step also explains why the progress must move
+			move.Text = explanation + " " + move.Text
 		}
 		steps = append(steps, Step{Text: move.Text, Command: Command{line: f.FormatCommand(move.Args...)}})
 	}
@@ -51,14 +52,17 @@ func copyProgress(f *Facts, s story) (steps []Step) {
 
 // closeCompletedTick applies if the handler finished, but the lock table could not record that. A run of the
 // tick would repeat its work, so it returns the steps that close the tick's entry, or only a warning if there
-// are none. It returns nil if an operator has already closed the tick.
+// are none.
+//
+// It returns nil for any other tick, if the main text is about a problem of the job, or if an operator has
+// already closed the tick.
 func closeCompletedTick(f *Facts, s story) []Step {
 	if !s.leadsWithTick() || !completedOnlyInHistory(f) || tickClosure(f) != nil {
 		return nil
 	}
-	for _, e := range f.shown.All() {
-		steps := entrySteps(f, e)
-		if e.Ran && len(steps) > 0 { // Ran marks the entry of a tick whose handler completed
+	for _, entry := range f.shownWork.All() {
+		steps := entrySteps(f, entry)
+		if entry.Ran && len(steps) > 0 { // Ran marks the entry of a tick whose handler completed
 			return steps
 		}
 	}
@@ -69,37 +73,42 @@ func closeCompletedTick(f *Facts, s story) []Step {
 // item shows that run as its last and the tick as not completed. It is false while a live holder or a long job
 // can still record the completion.
 func completedOnlyInHistory(f *Facts) bool {
-	_, completed := f.completion()
-	if !completed || f.holderAlive() || f.State.Chain != nil {
+	_, inHistory := f.completedRun()
+	longTickUnfinished := f.State.Chain != nil
+	if !inHistory || f.holderAlive() || longTickUnfinished {
 		return false
 	}
 	return f.afterCompletedTick() && health.LastRun(f.State).Tick.Equal(f.Tick)
 }
 
-// followList returns the remedy that the list of unfinished work has for the tick. If the finding suggests a
-// run, the remedy for that run's tick replaces it, so that the diagnosis has only one command for that work.
-// It returns nil if the list has no such remedy, or if the finding's suggestion should stay.
+// followList returns the tick's remedy from the list of unfinished work, such as a backfill of a range that
+// includes the tick. That remedy replaces a run that the main finding suggests, so that the diagnosis has only
+// one command for the same work.
+//
+// It returns nil if the list has no remedy for the tick, or if the finding's suggestion should stay.
 func followList(f *Facts, s story) []Step {
 	suggested := s.lead.next.Command
 	tick := f.Tick
 	suggestionOutdated := s.leadsWithTick() && f.superseded()
 	switch {
-	case s.lead.irreplaceable, s.tick.reason == NotDue, f.Lost != "":
-		return nil // no listed remedy does the work, no work was due, or the job cannot be run
+	case s.lead.irreplaceable: // no listed remedy does the suggestion's work
+		return nil
+	case s.tick.reason == NotDue, f.Lost != "": // no work was due, or the job cannot be run
+		return nil
 	case suggested.effect == runs:
-		tick = suggested.tick
+		tick = suggested.tick // look for the remedy of the tick that the suggestion runs
 	case suggested.exists() && !suggestionOutdated:
-		return nil // another step must come first
+		return nil // the suggestion is not a run, and must come first
 	}
-	for _, e := range f.shown.All() {
-		if !e.Includes(tick) || !hasRemedy(f, e) {
+	for _, entry := range f.shownWork.All() {
+		if !entry.Includes(tick) || !hasRemedy(f, entry) {
 			continue
 		}
 		// Keep the suggestion: it is the same command, and its text names the cause.
-		if suggested.effect == runs && e.Remedy.Action == health.RunTick {
+		if suggested.effect == runs && entry.Remedy.Action == health.RunTick {
 			return nil
 		}
-		return remedySteps(f, s, e)
+		return remedySteps(f, s, entry)
 	}
 	return nil
 }
@@ -117,13 +126,14 @@ func solveLeadingProblem(_ *Facts, s story) []Step {
 // includes this tick. Otherwise it returns nil.
 func awaitCoveringRun(f *Facts, s story) []Step {
 	run := f.State.Run
-	alive := f.holderAlive() && run != nil
+	running := f.holderAlive() && run != nil
 	needsRun := s.tick.next.Command.effect == runs && !s.tick.irreplaceable
-	if !alive || !needsRun || !f.CatchesUp() {
+	if !running || !needsRun || !f.CatchesUp() {
 		return nil
 	}
-	newer := run.Tick.After(f.State.Tick) && run.Tick.After(f.Tick)
-	if !newer || f.superseded() || !f.withinCatchUp() {
+	// The run must be for a tick after both the last completed tick and this tick, so it is not a rerun.
+	runsLaterTick := run.Tick.After(f.State.Tick) && run.Tick.After(f.Tick)
+	if !runsLaterTick || f.superseded() || !f.withinCatchUp() {
 		return nil
 	}
 	text := fmt.Sprintf("The run in progress, for tick %s, covers this interval. Wait for that run, or watch it:", f.words.Tick(run.Tick))
@@ -134,7 +144,7 @@ func awaitCoveringRun(f *Facts, s story) []Step {
 // operator has closed the tick. Otherwise it returns nil. The text says how certain it is that the work is
 // missing.
 func rerunPassedTick(f *Facts, s story) []Step {
-	if !overtaken(f, s) || closedOrCovered(f, s) {
+	if !supersededUndone(f, s) || closedOrCovered(f, s) {
 		return nil
 	}
 	text := "No recorded run covered this tick. If it is still needed, run it:"
@@ -163,54 +173,61 @@ func followSuggestion(f *Facts, s story) []Step {
 // and still holds the lock. It returns nil if the job is paused, if the holder completed the tick before it
 // died, or if an operator has closed the incident.
 func freeDeadHolder(f *Facts, s story) []Step {
-	if !f.awaitsTakeover() || completedOnlyInHistory(f) || f.Health.Closed != nil {
+	incidentClosed := f.Health.Closed != nil
+	if !f.awaitsTakeover() || completedOnlyInHistory(f) || incidentClosed {
 		return nil
 	}
-	dead := f.forRun(f.State.Run)
-	takeover := awaitTakeover(dead)
-	text := fmt.Sprintf("%s However, the run of %s %s and still holds the lock. %s", tickVerdict(f, s), dead.name(), deathPhrase(f), takeover.Text)
+	deadRun := f.forRun(f.State.Run)
+	takeover := awaitTakeover(deadRun)
+	text := fmt.Sprintf("%s However, the run of %s %s and still holds the lock. %s", tickVerdict(f, s), deadRun.jobAndTick(), deathPhrase(f), takeover.Text)
 	return []Step{takeover.Command.introduce(text)}
 }
 
-// doOtherWork applies if the tick needs nothing, but other work makes the job unhealthy. It returns the first
-// such remedy, and only if the operator asked about the job's current state.
+// doOtherWork returns the remedy of the first entry of unfinished work that makes the job unhealthy. It is the
+// last candidate, so the tick itself needs nothing. It returns nil if there is no such remedy, or if the
+// operator asked about a specific time.
 func doOtherWork(f *Facts, s story) []Step {
-	for _, e := range f.shown.Entries {
-		if f.Latest && e.Level.Unhealthy() && hasRemedy(f, e) {
-			return remedySteps(f, s, e)
+	for _, entry := range f.shownWork.Entries {
+		if f.Latest && entry.Level.Unhealthy() && hasRemedy(f, entry) {
+			return remedySteps(f, s, entry)
 		}
 	}
 	return nil
 }
 
-// overtaken reports whether a later tick has completed, although no run of this tick has. It is false for a tick
-// that may never have been due, and for work that only the finding's own suggestion does.
-func overtaken(f *Facts, s story) bool {
+// supersededUndone reports whether a later tick has completed, although no run of this tick has. It is false for a
+// tick that may never have been due, and for work that only the finding's own suggestion does, such as an
+// upstream job's gap.
+func supersededUndone(f *Facts, s story) bool {
 	reason := s.tick.reason
 	switch {
-	case !f.superseded(), s.tick.irreplaceable, reason == NotDue, s.says(neverDue):
+	case !f.superseded(), s.tick.irreplaceable:
+		return false
+	case reason == NotDue, s.says(neverDue):
 		return false
 	case reason == Gap && f.Spec.After != "": // later runs do not cover an upstream gap
 		return false
+	case reason == Covered: // only a later tick ran
+		return true
 	default:
-		return reason == Covered || !reason.Ran() // Ran includes Covered, but then only a later tick ran
+		return !reason.Ran()
 	}
 }
 
 // closedOrCovered reports whether an operator has closed the tick, or a later run has done its work.
 func closedOrCovered(f *Facts, s story) bool {
-	covered := overtaken(f, s) && coveredBy(f) != ""
+	covered := supersededUndone(f, s) && coveredBy(f) != ""
 	return tickClosure(f) != nil || covered
 }
 
 // tickClosure returns the record of an operator who closed the tick, or nil. It is also nil if the list still has
 // an entry for the tick, because that evidence is newer than the closure.
 func tickClosure(f *Facts) *health.Closure {
-	c, found := f.Health.Closures.Of(f.Tick)
+	closure, found := f.Health.Closures.Of(f.Tick)
 	if !found || f.tickListed() {
 		return nil
 	}
-	return &c
+	return &closure
 }
 
 // tickVerdict returns the advice for a tick that needs no command. It says "Nothing to do" only if the whole
@@ -220,12 +237,12 @@ func tickVerdict(f *Facts, s story) string {
 	if nothingToDo(f) {
 		nothing = "Nothing to do"
 	}
-	closed := tickClosure(f)
+	closure := tickClosure(f)
 	switch {
 	case f.rerunUnfinished() && f.State.Rerun.Tick.Equal(f.Tick):
 		return "Its forced rerun has not finished."
-	case closed != nil:
-		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, closed.By, f.words.Time(closed.At), closed.Reason)
+	case closure != nil:
+		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, closure.By, f.words.Time(closure.At), closure.Reason)
 	case closedOrCovered(f, s): // covered, because the tick is not closed
 		return fmt.Sprintf("%s: %s covered this tick.", nothing, coveredBy(f))
 	case s.tick.next.Text != "":
@@ -236,25 +253,30 @@ func tickVerdict(f *Facts, s story) string {
 	return nothing + "."
 }
 
-// nothingToDo reports whether the whole job needs no action. In addition to the job's health and unfinished
-// work, it considers a disabled schedule, an unfinished rerun, and any failed request, dead holder or failed
-// last run that no operator has closed.
+// nothingToDo reports whether the whole job needs no action: it is enabled, needs no attention, and has no
+// unfinished work or rerun. A failed manual request, a dead holder or a failed last run also needs action,
+// unless an operator has closed the incident.
 func nothingToDo(f *Facts) bool {
-	// With Completed, lastFailure also reports a failed run of this tick.
-	failed := f.FailedRequest != nil || f.awaitsTakeover() || lastFailure(f, Completed) != ""
+	failed := f.FailedRequest != nil || f.awaitsTakeover() || failedSinceTick(f)
 	failureOpen := failed && f.Health.Closed == nil
 	if f.Disabled || failureOpen || f.rerunUnfinished() {
 		return false
 	}
-	return f.all.Empty() && !f.Health.NeedsAttention()
+	return f.allWork.Empty() && !f.Health.NeedsAttention()
 }
 
-// withLogCheck returns the step, with a warning if it runs an adopted function's unrecorded tick. The function
-// may have run that tick without the lock, so the operator must check the log first. A step that closes the
-// tick then follows, if the list has one.
+// failedSinceTick reports whether the job's last run started after the tick was due, and neither completed nor
+// continued. That run may belong to any tick.
+func failedSinceTick(f *Facts) bool {
+	return lastFailure(f, Completed) != "" // with Completed, lastFailure includes this tick's own run
+}
+
+// withLogCheck usually returns only the step, unchanged. If the step runs a due tick of an adopted function
+// and that tick has no record, the function may have run it without the lock. The step's text then tells the
+// operator to check the log first. A step that closes the tick follows, if the list has one.
 func withLogCheck(f *Facts, s story, step Step) []Step {
-	mayHaveRun := f.Adopted() && f.Due && f.unrecorded() && s.tick.reason != Gap
-	if !mayHaveRun || step.Command.effect != runs {
+	mayHaveRunUnlocked := f.Adopted() && f.Due && f.unrecorded() && s.tick.reason != Gap
+	if !mayHaveRunUnlocked || step.Command.effect != runs {
 		return []Step{step}
 	}
 	log := "the function's log"
@@ -272,9 +294,9 @@ func withLogCheck(f *Facts, s story, step Step) []Step {
 // closeListedTick returns the step that closes a tick which has run without the lock. It returns nil unless
 // the list has an entry for only that tick, because closing a range would hide other ticks.
 func closeListedTick(f *Facts, tick time.Time) []Step {
-	for _, e := range f.shown.All() {
-		if e.Includes(tick) && e.Count == 1 {
-			return closingSteps(f, e)
+	for _, entry := range f.shownWork.All() {
+		if entry.Includes(tick) && entry.Count == 1 {
+			return closingSteps(f, entry)
 		}
 	}
 	return nil

@@ -38,11 +38,12 @@ func (f *Facts) command(verb string, flags ...string) Command {
 	return Command{line: f.FormatCommand(append([]string{verb, f.Spec.Name}, flags...)...)}
 }
 
-// change builds a command that ends with `--reason ...`, a placeholder for the operator's reason.
-func (f *Facts) change(verb string, flags ...string) Command {
+// commandWithReason builds a command that ends with `--reason ...`, a placeholder for the operator's reason.
+func (f *Facts) commandWithReason(verb string, flags ...string) Command {
 	return f.command(verb, append(slices.Clip(flags), "--reason", "...")...)
 }
 
+// watch builds the `solotick watch` command, which counts as waiting for the work.
 func (f *Facts) watch() Command {
 	return Command{line: f.command("watch").line, effect: awaits}
 }
@@ -60,7 +61,7 @@ func (f *Facts) inspect() Command {
 // Only the flags appear in the command line. The tick argument records which tick they select.
 func (f *Facts) run(tick time.Time, flags ...string) Command {
 	line := f.command("run", flags...).line
-	if !f.deployed() {
+	if !f.hasFunction() {
 		line = f.command("exec", flags...).line + " -- COMMAND"
 	}
 	return Command{line: line, effect: runs, tick: tick}
@@ -72,7 +73,7 @@ func (f *Facts) runTick() Command { return f.run(f.Tick, f.tickFlags()...) }
 // forceTick builds a command that runs even a completed tick. It omits --force for a job without ticks or
 // without a known function.
 func (f *Facts) forceTick() Command {
-	if f.Tickless || !f.deployed() { // `solotick exec` has no --force flag
+	if f.Tickless || !f.hasFunction() { // `solotick exec` has no --force flag
 		return f.runTick()
 	}
 	return f.run(f.Tick, append(f.tickFlags(), "--force")...)
@@ -84,8 +85,9 @@ func (f *Facts) tickFlags() []string {
 	if f.Tickless || f.Tick.IsZero() || f.Tick.After(f.Now) {
 		return nil
 	}
-	completed := !f.State.Tick.Before(f.Tick)
-	if !f.deployed() && completed {
+	usesExec := !f.hasFunction()
+	completed := !f.State.Tick.Before(f.Tick) // the last completed tick is this tick or a later one
+	if usesExec && completed {
 		return nil
 	}
 	return []string{"--tick", exactTime(f.Tick)}

@@ -20,36 +20,44 @@ type coverage struct {
 // whose interval includes the tick, the gap that includes the tick, or an unrecorded "later run" if the
 // CatchUp limit shows that one covered it. If none applies, by and gap are both empty.
 func coverageOf(f *Facts) (c coverage) {
-	for _, d := range f.Since {
-		switch d := d.(type) {
+	for _, event := range f.Since { // the events after the tick, oldest first
+		switch event := event.(type) {
 		case events.RunEnded:
-			tick := cmp.Or(d.RunsTick, d.Tick) // RunsTick is set if the run processed another tick than its own
-			unknownInterval := d.Forced && d.Since.IsZero()
-			if d.Outcome != string(singleton.Completed) || tick.Before(f.Tick) || unknownInterval {
+			tick := cmp.Or(event.RunsTick, event.Tick) // RunsTick is set if the run processed another tick than its own
+			unknownInterval := event.Forced && event.Since.IsZero()
+			if event.Outcome != string(singleton.Completed) || tick.Before(f.Tick) || unknownInterval {
 				continue
 			}
-			if d.Since.Before(f.Tick) { // the run's interval includes the tick
+			intervalStart := event.Since
+			if intervalStart.Before(f.Tick) { // the run's interval includes the tick
 				return coverage{by: "the run for tick " + f.words.Tick(tick)}
 			}
-			c.nextStart = cmp.Or(c.nextStart, d.Since) // keep the first, because the events are oldest first
+			c.nextStart = cmp.Or(c.nextStart, intervalStart) // keep the first
 		case events.Gap:
-			if f.Tick.After(d.From) && !f.Tick.After(d.To) {
-				c.gap = &d
+			includesTick := f.Tick.After(event.From) && !f.Tick.After(event.To)
+			if includesTick {
+				c.gap = &event
 			}
 		}
 	}
 	if c.gap == nil && f.InStoredGap() {
 		c.gap = &events.Gap{From: f.State.Gap.From, To: f.State.Gap.To}
 	}
-	// The run that processed this tick may be missing from the history. However, a completed run
-	// always catches up as far back as CatchUp allows, so a tick within that limit was processed.
-	limit := f.Spec.WithDefaults().CatchUp
-	unlimited := limit == 0 && c.nextStart.IsZero() // and no recorded interval starts after the tick
-	withinLimit := f.Tick.After(f.State.Tick.Add(-limit))
-	if c.gap == nil && (unlimited || withinLimit) {
+	if c.gap == nil && caughtUpUnrecorded(f, c.nextStart) {
 		c.by = "a later run"
 	}
 	return c
+}
+
+// caughtUpUnrecorded reports whether a run that is missing from the history must have processed the tick. A
+// completed run always catches up as far back as CatchUp allows, so that is true for a tick within that limit
+// of the last completed tick. Without a limit, it is also true if no recorded interval starts after the tick,
+// in which case nextStart is zero.
+func caughtUpUnrecorded(f *Facts, nextStart time.Time) bool {
+	limit := f.Spec.WithDefaults().CatchUp
+	unlimited := limit == 0 && nextStart.IsZero()
+	withinLimit := f.Tick.After(f.State.Tick.Add(-limit))
+	return unlimited || withinLimit
 }
 
 // coveredBy describes the later run that did the tick's work, as in "the run for tick T". It returns "" if no
@@ -66,7 +74,9 @@ func coveredBy(f *Facts) string {
 // does not show the later tick.
 func supersededReason(f *Facts) Reason {
 	switch {
-	case !f.superseded(), coveredBy(f) != "":
+	case !f.superseded(): // only the run's outcome shows the later tick
+		return Covered
+	case coveredBy(f) != "":
 		return Covered
 	case f.CatchesUp() && coverageOf(f).gap != nil:
 		return Gap
@@ -74,8 +84,9 @@ func supersededReason(f *Facts) Reason {
 	return Unknown
 }
 
-// covered diagnoses a tick that has no recorded run although a later tick is completed.
-func covered(f *Facts) *finding {
+// supersededTick diagnoses a tick that has no recorded run although a later tick is completed. It suggests a
+// forced rerun only if the tick is in a gap. It returns nil if no later tick is completed.
+func supersededTick(f *Facts) *finding {
 	if !f.superseded() {
 		return nil
 	}
@@ -94,21 +105,22 @@ func skippedByOperator(f *Facts) *finding {
 	if gap == nil {
 		return nil
 	}
-	// A gap from --skip ends exactly at gap.Tick. Any other gap is attributed to the CatchUp limit, but
-	// only if a later tick has completed, because that limit needs a later run.
-	endsAtTick := gap.Tick.Equal(gap.To)
-	if !endsAtTick && f.superseded() {
+	// The event of a gap from --skip has the gap's end as its tick. Any other gap is attributed to the
+	// CatchUp limit, but only if a later tick has completed, because that limit needs a later run.
+	recordedAsSkip := gap.Tick.Equal(gap.To)
+	causedByCatchUp := !recordedAsSkip && f.superseded()
+	if causedByCatchUp {
 		return nil
 	}
 	by := "an operator" // unless the history says who and why
-	for _, d := range f.Since {
-		skip, isChange := d.(events.ControlChanged)
+	for _, event := range f.Since {
+		skip, isChange := event.(events.ControlChanged)
 		if isChange && skip.Control == events.ControlSkip && skip.Tick.Equal(gap.To) {
 			by = fmt.Sprintf("%s at %s: %s", skip.By, f.words.Time(skip.At), skip.Why)
 		}
 	}
 	return &finding{
-		reason: Gap, text: fmt.Sprintf("%s was skipped by %s.", f.name(), by), says: skippedOnPurpose,
+		reason: Gap, text: fmt.Sprintf("%s was skipped by %s.", f.jobAndTick(), by), says: skippedOnPurpose,
 		next: f.forceTick().introduce(gapAdvice(f, gap)),
 	}
 }
@@ -124,7 +136,7 @@ func catchUpAdvice(f *Facts) string {
 	switch {
 	case f.Tick.IsZero():
 		return "To run it again:"
-	case f.Disabled:
+	case f.Disabled: // there is no next tick
 		return "To run it now:"
 	case f.withinCatchUp() && f.CatchesUp():
 		return "The next tick will cover this interval. To run it now:"

@@ -24,29 +24,31 @@ type position struct {
 
 // edit builds the command that changes the cursor.
 func (p position) edit(f *Facts, cursor string) Command {
-	return f.change("progress", slices.Concat(p.flags, []string{"--set-cursor", cursor})...)
+	return f.commandWithReason("progress", slices.Concat(p.flags, []string{"--set-cursor", cursor})...)
 }
 
-// positions returns the cursors of the unfinished tick, of its unfinished partitions and of an unfinished rerun.
-func positions(f *Facts) (all []position) {
+// unfinishedPositions returns the cursors of the unfinished tick, of its unfinished partitions and of an
+// unfinished rerun.
+func unfinishedPositions(f *Facts) (all []position) {
 	state := f.State
 	rerunUnfinished := state.Rerun != nil && !state.Rerun.Done
 	rerunRanLast := rerunUnfinished && health.LastRun(state).Tick.Equal(state.Rerun.Tick)
-	if state.CursorTick.After(state.Tick) { // the cursor's tick is not completed
+	cursorTickUnfinished := state.CursorTick.After(state.Tick)
+	if cursorTickUnfinished {
 		all = append(all, position{
 			subject: "Tick " + f.words.Tick(state.CursorTick), lock: state, cursor: state.Cursor,
-			restart: f.change("progress", "--clear-cursor"), ownsLastRun: !rerunRanLast,
+			restart: f.commandWithReason("progress", "--clear-cursor"), ownsLastRun: !rerunRanLast,
 		})
 	}
-	for _, p := range state.Partitions {
-		sameTick := p.State.CursorTick.Equal(state.CursorTick)
-		if p.Status == control.PartitionDone || !sameTick {
+	for _, partition := range state.Partitions {
+		sameTick := partition.State.CursorTick.Equal(state.CursorTick)
+		if partition.Status == control.PartitionDone || !sameTick {
 			continue
 		}
-		index := strconv.Itoa(p.Index)
+		index := strconv.Itoa(partition.Index)
 		all = append(all, position{
-			subject: "Partition " + index, lock: p.State, cursor: p.State.Cursor, flags: []string{"--partition", index},
-			restart: f.change("progress", "--partition", index, "--clear-cursor"), ownsLastRun: true,
+			subject: "Partition " + index, lock: partition.State, cursor: partition.State.Cursor, flags: []string{"--partition", index},
+			restart: f.commandWithReason("progress", "--partition", index, "--clear-cursor"), ownsLastRun: true,
 		})
 	}
 	if rerunUnfinished {
@@ -69,18 +71,18 @@ func isHandlerCursor(cursor string) bool {
 
 // cursorNotes describes the job's cursor, each cursor that marks the end of a loop, and an unfinished rerun.
 func cursorNotes(f *Facts) (notes []string) {
-	s := f.State
-	unfinished := s.Cursor != "" && s.CursorTick.After(s.Tick)
-	if unfinished && !itemloop.IsMark(s.Cursor) {
-		notes = append(notes, fmt.Sprintf("Tick %s is unfinished at cursor %s. Later ticks wait until it is finished.", f.words.Tick(s.CursorTick), show.Quote(s.Cursor)))
+	lock := f.State
+	unfinished := lock.Cursor != "" && lock.CursorTick.After(lock.Tick)
+	if unfinished && !itemloop.IsMark(lock.Cursor) {
+		notes = append(notes, fmt.Sprintf("Tick %s is unfinished at cursor %s. Later ticks wait until it is finished.", f.words.Tick(lock.CursorTick), show.Quote(lock.Cursor)))
 	}
-	for _, p := range positions(f) {
-		state := p.subject + ": " + health.LoopState(p.cursor) + ". "
+	for _, work := range unfinishedPositions(f) {
+		intro := work.subject + ": " + health.LoopState(work.cursor) + ". "
 		switch {
-		case itemloop.IsFinished(p.cursor):
-			notes = append(notes, state+"Do not clear the cursor, because the whole loop would run again.")
-		case itemloop.IsRefused(p.cursor):
-			notes = append(notes, state+"The handler has two loops, or a retry wrapper that called the finished loop again. "+
+		case itemloop.IsFinished(work.cursor):
+			notes = append(notes, intro+"Do not clear the cursor, because the whole loop would run again.")
+		case itemloop.IsRefused(work.cursor): // the handler tried to start a second loop
+			notes = append(notes, intro+"The handler has two loops, or a retry wrapper that called the finished loop again. "+
 				"First deploy a handler with one loop over all sources, and retry only the code after the loop. A second loop can move to a job with After.")
 		}
 	}
@@ -95,24 +97,27 @@ func cursorSteps(f *Facts) []Step {
 	return slices.Concat(moveCursor(f), acceptOrRestartLoops(f), skipFailedItems(f), unblockLists(f))
 }
 
-// moveCursor offers a new cursor if the job's last run failed or died at a cursor in the handler's own format.
+// moveCursor offers a new cursor if the job's last run failed, died or had its lock released at a cursor in
+// the handler's own format. It returns nil if the cursor's tick is completed, or while a live run holds the
+// lock.
 func moveCursor(f *Facts) []Step {
-	s := f.State
-	if !s.CursorTick.After(s.Tick) || !isHandlerCursor(s.Cursor) {
+	lock := f.State
+	cursorTickUnfinished := lock.CursorTick.After(lock.Tick)
+	if !cursorTickUnfinished || !isHandlerCursor(lock.Cursor) {
 		return nil
 	}
-	failed := s.Prev != nil && (Reason(s.Prev.Outcome) == Failed || Reason(s.Prev.Outcome) == Released)
-	idleAfterFailure := !s.Held() && failed
+	failed := lock.Prev != nil && (Reason(lock.Prev.Outcome) == Failed || Reason(lock.Prev.Outcome) == Released)
+	idleAfterFailure := !lock.Held() && failed
 	if !f.holderDied() && !idleAfterFailure {
 		return nil
 	}
-	return []Step{f.change("progress", "--set-cursor", "CURSOR").introduce("If every run fails at this cursor, set a new cursor (or use --clear-cursor or --skip instead):")}
+	return []Step{f.commandWithReason("progress", "--set-cursor", "CURSOR").introduce("If every run fails at this cursor, set a new cursor (or use --clear-cursor or --skip instead):")}
 }
 
 // acceptOrRestartLoops returns two alternative remedies for each position at which the handler was refused a
 // second loop, or nil if there is none.
 func acceptOrRestartLoops(f *Facts) (steps []Step) {
-	for _, p := range positions(f) {
+	for _, p := range unfinishedPositions(f) {
 		if itemloop.IsRefused(p.cursor) {
 			steps = append(steps,
 				p.restart.introduce("If the new loop covers all sources, restart it, which repeats the pages of the first loop:"),
@@ -137,11 +142,7 @@ func skipFailedItems(f *Facts) (steps []Step) {
 		}
 		cursor, _ := itemloop.Parse(lock.Cursor)               // a failed item implies the cursor of an item loop
 		if cursor.Skips > 0 && !cursor.Paged && !lock.Held() { // --set-cursor rejects a held lock
-			// The run's error has this command too, but the lock item stores only the start of the error.
-			beforeSkips := itemloop.Cursor{After: cursor.BeforeSkips}.String()
-			flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", beforeSkips) // instead of --skip-item
-			text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), cursor.Skips)
-			steps = append(steps, f.command("progress", flags...).introduce(text))
+			steps = append(steps, rewindBeforeSkips(f, item, cursor))
 		}
 		text := fmt.Sprintf("If %s fails at item %s, and the item is the cause, skip it:", subject, show.Quote(item.Key))
 		steps = append(steps, f.command("progress", item.SkipFlags()...).introduce(text))
@@ -149,30 +150,40 @@ func skipFailedItems(f *Facts) (steps []Step) {
 	return steps
 }
 
-// unblockLists returns a step for each item loop whose last run failed in its list, and not at an item. If the
-// list repeated a page token, the step continues at the same position. If the cursor has a page token, which
-// the API may reject, the step restarts the list.
+// rewindBeforeSkips returns the step that moves the cursor back to the items that the loop skipped just before
+// the failed item. The run's error has this command too, but the lock item stores only the start of the error.
+func rewindBeforeSkips(f *Facts, item health.Item, cursor itemloop.Cursor) Step {
+	beforeSkips := itemloop.Cursor{After: cursor.BeforeSkips}.String()
+	// The first flag is --skip-item. Replace it, and keep the flags that follow.
+	flags := slices.Replace(item.SkipFlags(), 0, 1, "--set-cursor", beforeSkips)
+	text := fmt.Sprintf("Consecutive items skipped before item %s: %d. If they stay invalid, exclude them from the job's list. If you fix the cause instead, move the cursor back to retry them:", show.Quote(item.Key), cursor.Skips)
+	return f.command("progress", flags...).introduce(text)
+}
+
+// unblockLists returns a step for each item loop whose last run failed while it listed the items, and not at
+// an item. If the list repeated a page token, the step continues at the same position. If the cursor has a
+// page token, which the API may reject, the step restarts the list. Any other failure gets no step.
 func unblockLists(f *Facts) (steps []Step) {
 	const (
 		proceed = "First fix the list, so that it never returns to an earlier page. Only if runs still fail with this error, continue at the stored position:"
 		restart = "Only if the API rejects the stored page token, restart the list. That repeats the items of earlier pages, with the same idempotency keys:"
 	)
-	for _, p := range positions(f) {
-		cursor, err := itemloop.Parse(p.cursor)
-		run := p.lock.Prev
-		failed := !p.lock.Held() && run != nil && Reason(run.Outcome) == Failed
-		noItemLoop := err != nil || p.cursor == ""
-		if noItemLoop || !p.ownsLastRun || !failed {
+	for _, work := range unfinishedPositions(f) {
+		cursor, err := itemloop.Parse(work.cursor)
+		run := work.lock.Prev
+		failed := !work.lock.Held() && run != nil && Reason(run.Outcome) == Failed
+		noItemLoop := err != nil || work.cursor == ""
+		if noItemLoop || !work.ownsLastRun || !failed {
 			continue
 		}
 		switch {
 		case cursor.Cycled(run.Err): // the list repeated a page token
 			// Setting the same cursor makes the loop forget that token, which may now be correct.
-			steps = append(steps, p.edit(f, p.cursor).introduce(proceed))
+			steps = append(steps, work.edit(f, work.cursor).introduce(proceed))
 		case cursor.Token != "" && !itemloop.Blames(run.Err, cursor.Next): // the error is not about the next item
 			firstPage := itemloop.Cursor{Paged: true}.String()
-			flags := append([]string{"--set-cursor", firstPage}, p.flags...)
-			steps = append(steps, f.change("progress", flags...).introduce(restart))
+			flags := append([]string{"--set-cursor", firstPage}, work.flags...)
+			steps = append(steps, f.commandWithReason("progress", flags...).introduce(restart))
 		}
 	}
 	return steps
@@ -181,9 +192,9 @@ func unblockLists(f *Facts) (steps []Step) {
 // resumeRerun returns the command that continues an unfinished forced rerun. It is zero if there is no such
 // rerun, if the rerun is running, or if the job has no known function.
 func resumeRerun(f *Facts) Command {
-	_, flags := f.words.Rerun(f.State, f.Now)
-	if flags == nil || !f.deployed() {
+	_, resumeFlags := f.words.Rerun(f.State, f.Now)
+	if resumeFlags == nil || !f.hasFunction() {
 		return Command{}
 	}
-	return f.run(f.State.Rerun.Tick, flags...)
+	return f.run(f.State.Rerun.Tick, resumeFlags...)
 }

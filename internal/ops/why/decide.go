@@ -56,11 +56,11 @@ func Decide(facts Facts) Diagnosis {
 	f := &facts
 	f.Zone = cmp.Or(f.Zone, time.UTC)
 	f.words = show.In(f.Zone)
-	if f.Tick.IsZero() { // the history has no runs for a job without ticks
-		f.Runs = slices.Clone(f.Runs)
+	if f.Tick.IsZero() { // the history has no runs without a tick, so add the lock item's last run
+		f.Runs = slices.Clone(f.Runs) // Remember must not change the caller's slice
 		f.Remember(f.State.Prev)
 	}
-	f.all, f.shown = unfinishedWork(f)
+	f.allWork, f.shownWork = unfinishedWork(f)
 
 	tick := explainTick(f)
 	// A problem of the whole job, if there is one, becomes the main text instead of the tick.
@@ -104,9 +104,9 @@ func explainTick(f *Facts) *finding {
 	for _, rule := range []func(*Facts) *finding{
 		broken, inFuture, beforeEpoch,
 		leftWork, completedOverGap, skippedByOperator,
-		ifTickKnown(completed), unfinished, holding, queued, deadLetter, ifTickKnown(ended),
+		ifTickKnown(completed), unfinishedLongTick, holdsLock, queued, deadLetter, ifTickKnown(recordedRun),
 		paused, lastRun, requestFailed,
-		notDue, disabled, waiting, unpermitted, justDue, unreadable, beforeSchedule, covered, noTrace,
+		notDue, disabled, waitsForUpstream, unpermitted, justDue, unreadable, beforeSchedule, supersededTick, noTrace,
 	} {
 		if found := rule(f); found != nil {
 			return found
@@ -138,7 +138,7 @@ func lostJob(f *Facts, tick *finding) *finding {
 		lost.reason = tick.reason
 	}
 	lost.next.Text = "Restore the trigger. No command can run the job until then."
-	if f.Bypassed {
+	if f.Bypassed { // the trigger still invokes the function
 		function, _, _ := strings.Cut(f.Function, ":") // without the alias
 		lost.next = Step{
 			Text:    "Its ticks run without the lock, so do not rerun them. To see what the function lacks:",
@@ -152,18 +152,18 @@ func lostJob(f *Facts, tick *finding) *finding {
 // advice about the tick would have no effect. It returns nil if there is no such problem, or if the tick is
 // running, blocked or paused.
 func obstacle(f *Facts, tick *finding) *finding {
-	uncompleted := f.afterCompletedTick()
+	tickUncompleted := f.afterCompletedTick()
 	found := &finding{reason: Blocked, next: f.inspect().introduce("After you correct the deployment, check it:"), says: jobFailing}
 	switch {
 	case tick.reason == Running, tick.reason == Blocked, tick.reason == Paused:
 		return nil
 	case f.Latest && f.Problem != "": // the job's settings or lock item are invalid
 		found.text = fmt.Sprintf("%s cannot run: %s.", f.Spec.Name, f.Problem)
-	case uncompleted && f.State.Chain != nil && len(f.NotContinued) > 0: // the observer cannot continue the long job
-		found.text = fmt.Sprintf("%s is unfinished and cannot continue: %s.", f.name(), f.NotContinued[0])
+	case tickUncompleted && f.State.Chain != nil && len(f.NotContinued) > 0: // the observer cannot continue the long job
+		found.text = fmt.Sprintf("%s is unfinished and cannot continue: %s.", f.jobAndTick(), f.NotContinued[0])
 		found.says = notContinued
-	case uncompleted && f.Health.Obstacle != "":
-		found.text = fmt.Sprintf("%s is unfinished: %s.", f.name(), f.Health.Obstacle)
+	case tickUncompleted && f.Health.Obstacle != "": // the observer cannot invoke the job
+		found.text = fmt.Sprintf("%s is unfinished: %s.", f.jobAndTick(), f.Health.Obstacle)
 	case f.Latest && failsUnproven(f): // a manual run could repeat the work
 		found.text = fmt.Sprintf("%s is failing: %s.", f.Spec.Name, f.Health.Failure)
 	default:
@@ -180,8 +180,10 @@ func failsUnproven(f *Facts) bool {
 }
 
 // laterFailure returns the main finding for a crash or failure that followed the completed tick, such as a
-// failed forced rerun, and otherwise nil. It applies only to a question about the job's current state. The
-// reason code still describes the tick.
+// failed forced rerun. The reason code still describes the tick.
+//
+// It returns nil if there is no such failure, if the operator asked about a specific time, if the tick is in a
+// gap, or if an operator has closed the incident.
 func laterFailure(f *Facts, tick *finding) *finding {
 	tickCompleted := !f.Tick.IsZero() && !f.State.Tick.Before(f.Tick)
 	incidentClosed := f.Health.Closed != nil
@@ -189,7 +191,7 @@ func laterFailure(f *Facts, tick *finding) *finding {
 		return nil
 	}
 	if f.holderDied() {
-		dead := holding(f.forRun(f.State.Run))
+		dead := holdsLock(f.forRun(f.State.Run)) // the finding about the dead run's own tick
 		return &finding{reason: tick.reason, text: dead.text, next: dead.next}
 	}
 	text := lastFailure(f, tick.reason)

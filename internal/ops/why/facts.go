@@ -13,17 +13,21 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Remember adds r, a run recorded in the lock item, to f.Runs. This fills in for history events
-// that are late or lost. It ignores r if r belongs to another tick, or if f.Runs is already up to
-// date for that run.
+// Remember adds r, a run recorded in the lock item, to f.Runs, because the run's history event may be late or
+// lost. It adds a RunEnded if the run has ended, and otherwise a RunStarted, in place of the run's older start
+// event.
+//
+// It ignores r if r is nil or belongs to another tick, or if f.Runs has an event of that run that is at least
+// as recent.
 func (f *Facts) Remember(r *control.Record) {
 	if r == nil || !r.Tick.Equal(f.Tick) {
 		return
 	}
 	recorded := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
 	var source events.Kind // only the start event knows what started the run
-	for i, d := range f.Runs {
-		event := d.About()
+	for i, detail := range f.Runs {
+		event := detail.About()
+		// Lambda's retries share a request ID, so an event from before r started is an earlier attempt's.
 		otherRun := event.RequestID != r.RequestID || event.At.Before(r.Started)
 		if otherRun {
 			continue
@@ -32,7 +36,7 @@ func (f *Facts) Remember(r *control.Record) {
 		if upToDate {
 			return
 		}
-		if start, is := d.(events.RunStarted); is { // the record replaces the run's start event
+		if start, isStart := detail.(events.RunStarted); isStart { // the record replaces the run's start event
 			source = start.TickSource
 			f.Runs = slices.Delete(f.Runs, i, i+1)
 			break
@@ -79,27 +83,37 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 	if lastCompleted || last.Tick.Equal(f.Tick) || lastRunning {
 		return time.Time{}
 	}
-	// The last run has left another tick unfinished.
-	switch {
-	case last.Tick.After(f.Tick), diagnosis.Reason == JustDue, diagnosis.Reason == NotDue: // it is newer, or f.Tick needs nothing yet
-		return last.Tick
-	case last.Started.Before(f.Tick): // f.Tick is the more recent problem
-		return time.Time{}
-	case diagnosis.Reason == NoTrace, diagnosis.Reason == Unknown, diagnosis.Reason == Disabled: // f.Tick has no run to explain
+	if f.mattersLessThan(last, diagnosis.Reason) {
 		return last.Tick
 	}
 	return time.Time{}
 }
 
+// mattersLessThan reports whether f.Tick, which has the given reason code, explains the job's state less well
+// than a run that has left another tick unfinished.
+func (f *Facts) mattersLessThan(run *control.Record, reason Reason) bool {
+	switch {
+	case run.Tick.After(f.Tick): // the unfinished tick is newer
+		return true
+	case reason == JustDue, reason == NotDue: // f.Tick needs nothing yet
+		return true
+	case run.Started.Before(f.Tick): // f.Tick is the more recent problem
+		return false
+	case reason == NoTrace, reason == Unknown, reason == Disabled: // f.Tick has no run to explain
+		return true
+	}
+	return false
+}
+
 // InStoredGap reports whether the tick is in the unprocessed interval (gap) stored in the lock item. It is
 // false if the gap has no start, or if the tick is later than the last completed tick.
 func (f *Facts) InStoredGap() bool {
-	g := f.State.Gap
-	if g == nil || g.From.IsZero() || f.afterCompletedTick() {
+	gap := f.State.Gap
+	if gap == nil || gap.From.IsZero() || f.afterCompletedTick() {
 		return false
 	}
-	// The stored bounds are rounded outward to whole seconds.
-	return f.Tick.Truncate(time.Second).After(g.From) && !f.Tick.After(g.To)
+	// A gap excludes its start and includes its end. Both are rounded outward to whole seconds.
+	return f.Tick.Truncate(time.Second).After(gap.From) && !f.Tick.After(gap.To)
 }
 
 // forRun returns a copy of f with Tick set to the tick of run r. If r is nil, Tick is zero.
@@ -112,16 +126,16 @@ func (f *Facts) forRun(r *control.Record) *Facts {
 	return &other
 }
 
-// name returns the job's name followed by the tick, if there is one, for use as the subject of a message.
-func (f *Facts) name() string {
+// jobAndTick returns the job's name followed by the tick, if there is one, for use as the subject of a message.
+func (f *Facts) jobAndTick() string {
 	if f.Tick.IsZero() {
 		return f.Spec.Name
 	}
 	return f.Spec.Name + " tick " + f.words.Tick(f.Tick)
 }
 
-// deployed reports whether the job has a known Lambda function.
-func (f *Facts) deployed() bool { return f.Function != "" }
+// hasFunction reports whether the job has a known Lambda function.
+func (f *Facts) hasFunction() bool { return f.Function != "" }
 
 // superseded reports whether a run of a later tick has completed.
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
@@ -129,11 +143,12 @@ func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.Afte
 // afterCompletedTick reports whether the tick is later than the lock item's last completed tick.
 func (f *Facts) afterCompletedTick() bool { return f.Tick.After(f.State.Tick) }
 
-// withinCatchUp reports whether the tick is recent enough for the CatchUp limit of the next run.
+// withinCatchUp reports whether the tick is recent enough for the CatchUp limit of the next run. It is true
+// for every tick if that limit cuts off no work, because NextSince is then zero.
 func (f *Facts) withinCatchUp() bool { return f.Tick.After(f.NextSince) }
 
 // tickListed reports whether the job's unfinished work has an entry for the tick.
-func (f *Facts) tickListed() bool { return len(f.all.Of(f.Tick).Entries) > 0 }
+func (f *Facts) tickListed() bool { return len(f.allWork.Of(f.Tick).Entries) > 0 }
 
 // discovered reports whether the job was found among the account's functions, and not in a stack's manifest.
 func (f *Facts) discovered() bool { return f.Found != nil }
@@ -158,29 +173,33 @@ func (f *Facts) holderDied() bool {
 // awaitsTakeover reports whether a dead holder blocks a job that is not paused.
 func (f *Facts) awaitsTakeover() bool { return !f.jobPaused() && f.holderDied() }
 
-// unrecorded reports whether nothing shows that the tick reached the function.
+// unrecorded reports whether the tick has left no trace: it has no run and no dead letter, and is not queued.
 func (f *Facts) unrecorded() bool {
-	return len(f.Runs) == 0 && f.Letter == nil && !f.State.Pending.Equal(f.Tick)
+	isQueued := f.State.Pending.Equal(f.Tick)
+	return len(f.Runs) == 0 && f.Letter == nil && !isQueued
 }
 
 // predatesAdoption reports whether the tick may have run before the function became a job: it was due, it has
 // no record, and nothing shows that the function was already a job then.
+//
+// It is false for a job from a stack's manifest, and for a job that may have been renamed.
 func (f *Facts) predatesAdoption() bool {
 	if !f.discovered() || f.mayBeRenamed() || !f.Due || f.wasJobAtTick() {
 		return false
 	}
-	mayBeEarlier := f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy)
-	return f.unrecorded() && mayBeEarlier
+	// AdoptedBy is a time by which the function had become a job, or zero if that is unknown.
+	mayPrecedeAdoption := f.AdoptedBy.IsZero() || f.Tick.Before(f.AdoptedBy)
+	return f.unrecorded() && mayPrecedeAdoption
 }
 
 // wasJobAtTick reports whether the records prove that the function was a job before the tick: its last
 // completed tick is earlier. Without a completed tick, the last run's tick or a run in the history counts.
 func (f *Facts) wasJobAtTick() bool {
-	if f.RanEarlier {
+	if f.RanEarlier { // the history has a run of an earlier tick
 		return true
 	}
-	known := cmp.Or(f.State.Tick, health.LastRun(f.State).Tick)
-	return !known.IsZero() && known.Before(f.Tick)
+	recordedTick := cmp.Or(f.State.Tick, health.LastRun(f.State).Tick)
+	return !recordedTick.IsZero() && recordedTick.Before(f.Tick)
 }
 
 // neverLocked reports whether no run of a discovered job's tick acquired the lock, so that an outage of the
@@ -190,11 +209,11 @@ func (f *Facts) neverLocked() bool {
 	return f.discovered() && !f.mayBeRenamed() && !locked
 }
 
-// completion returns the newest run that completed the tick.
-func (f *Facts) completion() (_ events.RunEnded, found bool) {
-	for _, d := range f.Runs {
-		if r, is := d.(events.RunEnded); is && r.Outcome == string(singleton.Completed) {
-			return r, true
+// completedRun returns the newest run that completed the tick.
+func (f *Facts) completedRun() (_ events.RunEnded, found bool) {
+	for _, event := range f.Runs {
+		if run, hasEnded := event.(events.RunEnded); hasEnded && run.Outcome == string(singleton.Completed) {
+			return run, true
 		}
 	}
 	return events.RunEnded{}, false
@@ -202,22 +221,23 @@ func (f *Facts) completion() (_ events.RunEnded, found bool) {
 
 // mostRelevantRun returns the tick's newest run, or nil if it has no runs. It returns a
 // duplicate or superseded delivery only if there is no other run.
-func (f *Facts) mostRelevantRun() (found events.Detail) {
-	for _, d := range f.Runs {
-		r, _ := d.(events.RunEnded) // a run that has only started has no outcome, so it is relevant
-		if r.Outcome != string(singleton.Duplicate) && r.Outcome != string(singleton.Superseded) {
-			return d
+func (f *Facts) mostRelevantRun() (fallback events.Detail) {
+	for _, event := range f.Runs {
+		run, _ := event.(events.RunEnded) // a run that has only started has no outcome, so it is relevant
+		relevant := run.Outcome != string(singleton.Duplicate) && run.Outcome != string(singleton.Superseded)
+		if relevant {
+			return event
 		}
-		if found == nil {
-			found = d
+		if fallback == nil { // keep the newest, because Runs is newest first
+			fallback = event
 		}
 	}
-	return found
+	return fallback
 }
 
-// errorOf returns a run's error. The lock item shortens errors, so for the last run of the job or of its worst
-// partition, it returns the history's copy if that is complete. The argument must then be the pointer from
-// f.State, not a copy.
+// errorOf returns a run's error, in full if possible. The lock item shortens errors, and the history's
+// complete copy, WholeError, is known for only one run: [Facts.lastRunOfWorst]. Any other run gets its own
+// r.Err. Runs are compared by pointer, so r must come from f.State and not be a copy.
 func (f *Facts) errorOf(r *control.Record) string {
 	if !f.hasWholeError() || r != f.lastRunOfWorst() {
 		return r.Err

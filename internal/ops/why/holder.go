@@ -16,37 +16,37 @@ const maxWait = 2 * time.Minute
 
 const waitOrWatch = "Wait for it, or watch it:"
 
-// holding diagnoses a tick whose run still holds the lock. If there is no tick to explain, it describes
+// holdsLock diagnoses a tick whose run still holds the lock. If there is no tick to explain, it describes
 // whichever run holds the lock. It returns nil if the lock is free, or held for another tick.
-func holding(f *Facts) *finding {
-	s := f.State
-	ownRun := s.Run != nil && s.Run.Tick.Equal(f.Tick)
+func holdsLock(f *Facts) *finding {
+	lock := f.State
+	ownRun := lock.Run != nil && lock.Run.Tick.Equal(f.Tick)
 	otherTicksRun := !f.Tick.IsZero() && !ownRun
-	if !s.Held() || otherTicksRun {
+	if !lock.Held() || otherTicksRun {
 		return nil
 	}
-	holder := f.words.Holder(s)
-	heartbeat := show.Ago(f.Now, s.Renewed)
+	holder := f.words.Holder(lock)
+	heartbeat := show.Ago(f.Now, lock.Renewed)
 	switch {
 	case f.holderDied():
 		return &finding{
-			reason: DeadHolder, text: fmt.Sprintf("The run of %s %s: the lock is held by %s, last heartbeat %s.", f.name(), deathPhrase(f), holder, heartbeat),
+			reason: DeadHolder, text: fmt.Sprintf("The run of %s %s: the lock is held by %s, last heartbeat %s.", f.jobAndTick(), deathPhrase(f), holder, heartbeat),
 			next: awaitTakeover(f),
 		}
-	case health.Holder(s, f.Now) == phase.Unknown:
+	case health.Holder(lock, f.Now) == phase.Unknown:
 		return &finding{
-			reason: Running, text: fmt.Sprintf("%s may be running: the lock is held by %s, which records no heartbeat time.", f.name(), holder),
+			reason: Running, text: fmt.Sprintf("%s may be running: the lock is held by %s, which records no heartbeat time.", f.jobAndTick(), holder),
 			next: f.watch().introduce("Check whether the holder renews the lease:"),
 		}
-	case f.Now.Sub(s.Renewed) > maxWait:
-		// The lease is so long that a crashed holder would not have missed a heartbeat yet.
+	case f.Now.Sub(lock.Renewed) > maxWait:
+		// The last heartbeat is old, but the lease is so long that the next one is not yet missing.
 		return &finding{
-			reason: Running, text: fmt.Sprintf("%s may be running: the lock is held by %s with a lease of %s, last heartbeat %s.", f.name(), holder, show.Span(s.Lease), heartbeat),
-			next: f.change("release", "--force").introduce("If you know that the holder is dead, release the lock:"),
+			reason: Running, text: fmt.Sprintf("%s may be running: the lock is held by %s with a lease of %s, last heartbeat %s.", f.jobAndTick(), holder, show.Span(lock.Lease), heartbeat),
+			next: f.commandWithReason("release", "--force").introduce("If you know that the holder is dead, release the lock:"),
 		}
 	default:
 		return &finding{
-			reason: Running, text: fmt.Sprintf("%s is still running: the lock is held by %s, last heartbeat %s.", f.name(), holder, heartbeat),
+			reason: Running, text: fmt.Sprintf("%s is still running: the lock is held by %s, last heartbeat %s.", f.jobAndTick(), holder, heartbeat),
 			next: f.watch().introduce(waitOrWatch),
 		}
 	}
@@ -66,7 +66,8 @@ func deathPhrase(f *Facts) string {
 func canTakeOver(f *Facts) bool {
 	spec := f.Spec.WithDefaults()
 	lease := f.State.Lease
-	fitsTimeout := spec.Timeout <= 0 || lease+spec.ContendMargin+spec.Reserve <= spec.Timeout
+	timeNeeded := lease + spec.ContendMargin + spec.Reserve
+	fitsTimeout := spec.Timeout <= 0 || timeNeeded <= spec.Timeout // a job without a timeout can always wait
 	return lease <= maxWait && fitsTimeout
 }
 
@@ -94,33 +95,36 @@ func awaitTakeover(f *Facts) Step {
 // for any other tick. It also returns nil if the tick has already saved a cursor and the lock is free, because
 // the tick's own run then explains more.
 func queued(f *Facts) *finding {
-	s := f.State
-	started := !s.Held() && s.CursorTick.Equal(f.Tick)
-	pending := s.Pending.After(s.Tick) && s.Pending.Equal(f.Tick)
-	if !pending || started {
+	lock := f.State
+	alreadyStarted := !lock.Held() && lock.CursorTick.Equal(f.Tick)
+	// Pending is the queued tick. It is outdated unless it is after the last completed tick.
+	isQueued := lock.Pending.After(lock.Tick) && lock.Pending.Equal(f.Tick)
+	if !isQueued || alreadyStarted {
 		return nil
 	}
-	if !s.Held() {
+	if !lock.Held() {
 		return &finding{
-			reason: Queued, text: fmt.Sprintf("%s is still queued, but the run that it waited for has ended.", f.name()),
+			reason: Queued, text: fmt.Sprintf("%s is still queued, but the run that it waited for has ended.", f.jobAndTick()),
 			next: f.runTick().introduce("The next run will cover this interval. To run it now:"),
 		}
 	}
-	text := fmt.Sprintf("%s is queued until the current run ends: the lock is held by %s", f.name(), f.words.Holder(s))
+	text := fmt.Sprintf("%s is queued until the current run ends: the lock is held by %s", f.jobAndTick(), f.words.Holder(lock))
 	if f.holderDied() {
-		return &finding{reason: Queued, text: text + ", last heartbeat " + show.Ago(f.Now, s.Renewed) + ".", next: awaitTakeover(f)}
+		return &finding{reason: Queued, text: text + ", last heartbeat " + show.Ago(f.Now, lock.Renewed) + ".", next: awaitTakeover(f)}
 	}
 	return &finding{reason: Queued, text: text + ".", next: f.watch().introduce(waitOrWatch)}
 }
 
 // broken diagnoses a job that cannot run because its item in the lock table is not a valid lock.
+//
+// It returns nil for a valid lock.
 func broken(f *Facts) *finding {
 	if f.Broken == nil {
 		return nil
 	}
 	const repair = "The repair steps are at https://github.com/solotick/solotick/blob/main/docs/operations.md#repair-a-lock. First inspect the item:"
 	return &finding{
-		reason: Blocked, text: fmt.Sprintf("%s cannot run because its lock item is invalid: %s.", f.name(), f.Broken.Why),
+		reason: Blocked, text: fmt.Sprintf("%s cannot run because its lock item is invalid: %s.", f.jobAndTick(), f.Broken.Why),
 		next: Command{line: f.Broken.ShowCommand}.introduce(repair),
 	}
 }
@@ -137,37 +141,38 @@ func paused(f *Facts) *finding {
 	if pause != nil {
 		because = "the job is paused " + f.words.Pause(*pause)
 	}
-	return &finding{reason: Paused, text: fmt.Sprintf("%s cannot run because %s.", f.name(), because), next: endOfPause(f)}
+	return &finding{reason: Paused, text: fmt.Sprintf("%s cannot run because %s.", f.jobAndTick(), because), next: endOfPause(f)}
 }
 
 // endOfPause returns the step that resumes the paused job. Its text says when the pause expires, and which
 // missed work then runs. If the pause record is invalid, the step overwrites that record instead.
 func endOfPause(f *Facts) Step {
-	p := f.State.Paused
-	if p == nil {
-		return f.change("pause").introduce("Pause the job again to overwrite the invalid pause record, then resume the job:")
+	pause := f.State.Paused
+	if pause == nil {
+		return f.commandWithReason("pause").introduce("Pause the job again to overwrite the invalid pause record, then resume the job:")
 	}
 	covers := NextCovers(f.State, f.NextSince, f.Zone)
 	if !f.CatchesUp() {
 		covers = "missed ticks will not run automatically"
 	}
-	if p.Until.IsZero() {
+	if pause.Until.IsZero() { // the pause does not expire
 		return f.command("resume").introduce(fmt.Sprintf("Resume the job when you are ready; %s:", covers))
 	}
-	left := show.Between(f.Now, p.Until.Add(time.Minute/2), time.Minute) // to the nearest minute
-	if p.Until.Sub(f.Now) < time.Minute {
-		left = show.Between(f.Now, p.Until, 0) // too short to round to minutes
+	remaining := show.Between(f.Now, pause.Until.Add(time.Minute/2), time.Minute) // to the nearest minute
+	if pause.Until.Sub(f.Now) < time.Minute {
+		remaining = show.Between(f.Now, pause.Until, 0) // too short to round to minutes
 	}
-	return f.command("resume").introduce(fmt.Sprintf("The pause expires in %s, and %s. To resume now:", left, covers))
+	return f.command("resume").introduce(fmt.Sprintf("The pause expires in %s, and %s. To resume now:", remaining, covers))
 }
 
-// NextCovers describes the work that the job will do when its pause ends, such as "the next tick
-// will cover the missed intervals". The since argument has the same meaning as [Facts.NextSince].
-func NextCovers(s control.State, since time.Time, zone *time.Location) string {
-	if s.Chain != nil {
+// NextCovers describes the work that the job will do when its pause ends, such as "the next tick will cover
+// the missed intervals". The since argument is the time from which the next run will process work, or zero if
+// the CatchUp limit cuts off no work. A job without a completed tick ignores it.
+func NextCovers(lock control.State, since time.Time, zone *time.Location) string {
+	if lock.Chain != nil {
 		return "its unfinished tick will continue"
 	}
-	if since.IsZero() || s.Tick.IsZero() {
+	if since.IsZero() || lock.Tick.IsZero() {
 		return "the next tick will cover the missed intervals"
 	}
 	return "the next tick will cover only the time since " + show.In(zone).Time(since)

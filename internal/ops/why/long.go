@@ -3,33 +3,33 @@ package why
 import (
 	"fmt"
 	"strconv"
-	"time"
 
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// unfinished diagnoses a job with FinishWithin that has started a tick but not finished it. If f.Tick is later
-// than the unfinished tick, the reason is Queued. It returns nil if the job has no unfinished tick, or if
-// f.Tick is not after the last completed tick.
-func unfinished(f *Facts) *finding {
+// unfinishedLongTick diagnoses a job with FinishWithin that has started a tick but not finished it. If f.Tick
+// is later than the unfinished tick, the reason is Queued. It returns nil if the job has no unfinished tick,
+// or if f.Tick is not after the last completed tick.
+func unfinishedLongTick(f *Facts) *finding {
 	chain := f.State.Chain
 	if chain == nil || !f.afterCompletedTick() {
 		return nil
 	}
-	found := explainChain(f.forRun(&control.Record{Tick: chain.Tick}))
+	startedTick := f.forRun(&control.Record{Tick: chain.Tick}) // the same facts, about the unfinished tick
+	found := explainChain(startedTick)
 	if f.Tick.After(chain.Tick) {
 		found.reason = Queued
-		found.text = f.name() + " is waiting for an earlier tick. " + found.text
+		found.text = f.jobAndTick() + " is waiting for an earlier tick. " + found.text
 	}
 	return found
 }
 
-// explainChain diagnoses the unfinished tick, and is never nil. A halt matters more than a failed attempt,
-// which then becomes a note. With neither, the tick is in progress.
+// explainChain diagnoses a long job's unfinished tick, and is never nil. A halt, such as a pause or a missed
+// deadline, matters more than a failed attempt, which then becomes a note. With neither, the tick is in
+// progress.
 func explainChain(f *Facts) *finding {
 	failure := failedAttempt(f)
 	halt := halted(f, failure != nil)
@@ -44,7 +44,7 @@ func explainChain(f *Facts) *finding {
 	case failure != nil:
 		return failure
 	}
-	found := &finding{reason: Continued, text: f.name() + " is in progress.", next: f.watch().introduce(waitOrWatch)}
+	found := &finding{reason: Continued, text: f.jobAndTick() + " is in progress.", next: f.watch().introduce(waitOrWatch)}
 	if f.State.Held() {
 		found.reason = Running
 	}
@@ -56,18 +56,18 @@ func explainChain(f *Facts) *finding {
 // the wait.
 func halted(f *Facts, failing bool) *finding {
 	lock := f.State
-	report := health.Assess(f.Job, lock, history.Watched{}, time.Time{}, f.Now) // a started tick depends only on the lock
+	report := lockReport(f) // a started tick depends only on the lock
 	waitEnd := health.WaitUntil(lock, f.Now)
 	halt := func(reason Reason, text string, next Step) *finding {
-		return &finding{reason: reason, text: f.name() + " " + text + ".", next: next}
+		return &finding{reason: reason, text: f.jobAndTick() + " " + text + ".", next: next}
 	}
 	resume := f.command("resume")
-	skip := f.change("progress", "--skip")
+	skip := f.commandWithReason("progress", "--skip")
 	chain := lock.Chain
 	switch {
 	case chain.Skipping:
 		return halt(Stopped, "is being skipped", skip.introduce("If the command that skips the tick was interrupted, run that command again:"))
-	case f.deployed() && f.Spec.Partitions == 0 && len(lock.Partitions) > 0:
+	case f.hasFunction() && f.Spec.Partitions == 0 && len(lock.Partitions) > 0:
 		return halt(Blocked, "has unfinished partitions, but the job no longer sets Partitions",
 			skip.introduce("Deploy the job with Partitions until the tick is completed, or skip the tick:"))
 	case f.jobPaused() && lock.Paused != nil:
@@ -78,15 +78,18 @@ func halted(f *Facts, failing bool) *finding {
 		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("To continue:"))
 	case chain.StoppedBy != "":
 		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("The work continues at the next tick. To continue now:"))
-	case !report.Overdue.IsZero():
+	case !report.Overdue.IsZero(): // the tick has missed its deadline
 		found := halt(Overdue, "is overdue: "+report.Cause, afterDeadline(f, report, failing))
 		found.says = jobFailing // the cause includes the failure
 		return found
-	case failing, waitEnd.IsZero(), report.Phase != phase.Delayed: // the tick is not merely waiting
+	case failing: // the failure explains any wait
+		return nil
+	case waitEnd.IsZero(), report.Phase != phase.Delayed: // no wait delays the tick
 		return nil
 	}
+	// The handler has asked to wait until waitEnd.
 	text := "The observer continues the tick after the wait. To end the wait now:"
-	if !health.Resumes(lock, f.Now) {
+	if !health.Resumes(lock, f.Now) { // the observer will not invoke the job again
 		text = "The FinishWithin period ends first, so the work continues at the first tick after the wait. To end the wait now:"
 	}
 	return halt(Continued, "is waiting: "+show.Wait(waitEnd, f.Zone), resume.introduce(text))
@@ -99,10 +102,10 @@ func afterDeadline(f *Facts, report health.Report, failing bool) Step {
 	switch {
 	case failing: // only a new deadline helps
 		return newDeadline
-	case !health.WaitUntil(f.State, f.Now).IsZero():
+	case !health.WaitUntil(f.State, f.Now).IsZero(): // the handler has asked to wait
 		return f.command("resume").introduce("To end the wait now:")
 	case health.Resumes(f.State, f.Now) && !report.Neglected(f.Now): // the observer keeps continuing the tick
-		return f.change("pause").introduce("If the cursor does not approach the end of the data, pause the job:")
+		return f.commandWithReason("pause").introduce("If the cursor does not approach the end of the data, pause the job:")
 	}
 	return newDeadline
 }
@@ -115,7 +118,7 @@ func failedAttempt(f *Facts) *finding {
 	var failure, log string
 	failed := health.Failed(lock, f.Now)
 	switch {
-	case f.Dead && f.State.Held():
+	case f.Dead && f.State.Held(): // the holder's crash is confirmed
 		found.reason = DeadHolder
 		failure = "has died"
 	case failed && lock.Held(): // for a held lock, a failure means missed heartbeats
@@ -129,20 +132,20 @@ func failedAttempt(f *Facts) *finding {
 		found.says = wholeError
 		failure = show.Failure(lock, f.Now)
 		log = logHint(f, run.LogStream)
-	case worst.Stuck(f.Now):
+	case worst.Stuck(f.Now): // it was invoked repeatedly, and no run has started
 		found.reason = NoTrace
 		failure = fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", worst.Attempts)
 	default:
 		return nil
 	}
-	subject := f.name()
-	if p := worst.Partition; p != nil {
-		subject += fmt.Sprint(": partition ", p.Index)
-	} else if len(f.State.Partitions) > 0 {
+	subject := f.jobAndTick()
+	if partition := worst.Partition; partition != nil {
+		subject += fmt.Sprint(": partition ", partition.Index)
+	} else if len(f.State.Partitions) > 0 { // every partition is done
 		subject += ": the final step"
 	}
 	retry := "The observer will retry it. To retry without a delay:"
-	if !health.Resumes(f.State, f.Now) {
+	if !health.Resumes(f.State, f.Now) { // the observer will not invoke the job again
 		retry = "The FinishWithin period allows no further attempt, so the next tick retries it. To retry now:"
 	}
 	found.text = subject + " " + failure + "."
@@ -156,6 +159,6 @@ func movePartitionCursor(f *Facts, p *control.Partition) []Step {
 	if p == nil || p.Status != control.PartitionFailed || !isHandlerCursor(p.State.Cursor) {
 		return nil
 	}
-	move := f.change("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR")
+	move := f.commandWithReason("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR")
 	return []Step{move.introduce("If every run fails at cursor " + show.Quote(p.State.Cursor) + ", move the cursor:")}
 }

@@ -25,11 +25,11 @@ func allNotes(f *Facts, s story, steps []Step) []string {
 
 // progressNote describes the progress of a long job's unfinished tick, or returns nil if there is none.
 func progressNote(f *Facts) []string {
-	s := f.State
-	if s.Chain == nil {
+	lock := f.State
+	if lock.Chain == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(s.Chain.Tick), show.Chain(s, f.Now))}
+	return []string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(lock.Chain.Tick), show.Chain(lock, f.Now))}
 }
 
 // tickNotes returns the notes of the tick's finding. If the main text is about something else, that finding's
@@ -41,22 +41,23 @@ func tickNotes(s story) []string {
 	return append([]string{s.tick.text}, s.tick.notes...)
 }
 
-// runNotes says who ran the tick manually, and which later runs have failed.
+// runNotes returns up to three notes: who ran the tick manually, a manual run that failed before the function
+// recorded it, and the job's failed last run. It omits a failure that a finding already describes.
 func runNotes(f *Facts, s story) (notes []string) {
-	if by := f.ManualRun; by != nil && s.lead.reason != Paused { // a paused tick had no run
-		notes = append(notes, manualRunNote(f, by))
+	if request := f.ManualRun; request != nil && s.lead.reason != Paused { // a paused tick had no run
+		notes = append(notes, manualRunNote(f, request))
 	}
 	if f.FailedRequest != nil && !s.says(failedRequest) {
 		notes = append(notes, requestFailure(f, f.FailedRequest))
 	}
-	if last := lastFailure(f, s.tick.reason); last != "" && !s.says(lastRunFailed) {
-		notes = append(notes, last)
+	if failure := lastFailure(f, s.tick.reason); failure != "" && !s.says(lastRunFailed) {
+		notes = append(notes, failure)
 	}
 	return notes
 }
 
-// manualRunNote describes a request for a manual run. It names the tick, because the advice can be about
-// another tick.
+// manualRunNote describes a request for a manual run, as in "ana ran it manually at TIME, for tick T: REASON.
+// That run failed." It names the tick, because the advice can be about another tick.
 func manualRunNote(f *Facts, request *events.ControlChanged) string {
 	note := fmt.Sprintf("%s ran it manually at %s", request.By, f.words.Time(request.At))
 	if !f.Tick.IsZero() {
@@ -65,7 +66,7 @@ func manualRunNote(f *Facts, request *events.ControlChanged) string {
 	if request.Why != "" {
 		note += ": " + request.Why
 	}
-	if outcome := manualOutcome(f, request); outcome.Err() {
+	if outcome := manualOutcome(f, request); outcome.Err() { // the outcome is an error
 		verb, _ := f.words.Outcome(singleton.Result{Outcome: outcome})
 		note += ". That run " + verb
 	}
@@ -76,11 +77,11 @@ func manualRunNote(f *Facts, request *events.ControlChanged) string {
 // if another run of the tick has followed.
 func manualOutcome(f *Facts, request *events.ControlChanged) singleton.Outcome {
 	run, ended := f.mostRelevantRun().(events.RunEnded)
-	requested := run.RequestID == request.RequestID
-	if request.RequestID == "" { // the caller did not wait for the response
-		requested = run.TickSource == events.KindManual
+	isRequestedRun := run.RequestID == request.RequestID
+	if request.RequestID == "" { // the caller did not wait for the ID, so any manual run matches
+		isRequestedRun = run.TickSource == events.KindManual
 	}
-	if !ended || !requested {
+	if !ended || !isRequestedRun {
 		return ""
 	}
 	return singleton.Outcome(run.Outcome)
@@ -90,17 +91,17 @@ func manualOutcome(f *Facts, request *events.ControlChanged) singleton.Outcome {
 // continued runs and partitions. It omits the runs that a completed rerun has replaced.
 func warnings(f *Facts) (notes []string) {
 	completions := 0
-	for _, d := range f.Runs {
-		r, _ := d.(events.RunEnded)
-		if r.Outcome == string(singleton.Completed) {
+	for _, event := range f.Runs {
+		run, _ := event.(events.RunEnded) // a start event has no outcome and no warning
+		if run.Outcome == string(singleton.Completed) {
 			completions++
 		}
 		// The runs are newest first, so the second completion ends an earlier pass over the tick.
 		if completions > 1 || len(notes) == maxWarnings {
 			break
 		}
-		note := "A run warned: " + errtext.Plain(r.Warning) + "."
-		if r.Warning != "" && !slices.Contains(notes, note) {
+		note := "A run warned: " + errtext.Plain(run.Warning) + "."
+		if run.Warning != "" && !slices.Contains(notes, note) {
 			notes = append(notes, note)
 		}
 	}
@@ -120,9 +121,11 @@ func blockerNotes(f *Facts, s story) []string {
 }
 
 // disabledNote says that a disabled job runs no further ticks. It returns nil if the job is enabled, or if the
-// main text, whose reason code is the argument, already says so. The main text always explains a lost job.
+// main text already says so, as it always does for a lost job. The reason argument is the main text's code. A
+// schedule outside its dates gets a note even if the main text mentions them.
 func disabledNote(f *Facts, reason Reason) []string {
-	// The finding about an adopted function's disabled trigger says only that no run is recorded.
+	// The main text names the schedule only if its reason is Disabled. Even then, the text for an adopted
+	// function says only that no run is recorded.
 	scheduleUnmentioned := reason != Disabled || f.Adopted()
 	switch {
 	case !f.Disabled, f.Lost != "":
@@ -137,7 +140,8 @@ func disabledNote(f *Facts, reason Reason) []string {
 	return nil
 }
 
-// pauseNote says that the job is paused, unless the main text does.
+// pauseNote says that the job is paused. It returns nil if it is not, or if the main text, whose code is the
+// reason argument, says so.
 func pauseNote(f *Facts, reason Reason) []string {
 	pause := f.State.Paused
 	switch {
@@ -150,20 +154,21 @@ func pauseNote(f *Facts, reason Reason) []string {
 	}
 }
 
-// holderNote names the lock's holder and says whether it is alive, unless the main text does.
+// holderNote names the lock's holder, and says whether it is alive if that is known. It returns nil if the
+// lock is free, or if the main text, whose code is the reason argument, is about the holder.
 func holderNote(f *Facts, reason Reason) []string {
-	s := f.State
-	if !s.Held() || slices.Contains([]Reason{Running, DeadHolder, Queued}, reason) {
+	lock := f.State
+	if !lock.Held() || slices.Contains([]Reason{Running, DeadHolder, Queued}, reason) {
 		return nil
 	}
-	note := "The lock is currently held by " + f.words.Holder(s)
+	note := "The lock is currently held by " + f.words.Holder(lock)
 	switch {
 	case f.Dead:
-		note += "; the holder has died, last heartbeat " + show.Ago(f.Now, s.Renewed)
+		note += "; the holder has died, last heartbeat " + show.Ago(f.Now, lock.Renewed)
 	case f.holderDied():
-		note += "; the holder seems dead, last heartbeat " + show.Ago(f.Now, s.Renewed)
-	case health.Holder(s, f.Now) == phase.Live:
-		note += "; the holder is alive, last heartbeat " + show.Ago(f.Now, s.Renewed)
+		note += "; the holder seems dead, last heartbeat " + show.Ago(f.Now, lock.Renewed)
+	case health.Holder(lock, f.Now) == phase.Live:
+		note += "; the holder is alive, last heartbeat " + show.Ago(f.Now, lock.Renewed)
 	}
 	return []string{note + "."}
 }
@@ -173,7 +178,8 @@ func holderNote(f *Facts, reason Reason) []string {
 func healthNotes(f *Facts, s story) (notes []string) {
 	report := f.Health
 	reason := s.lead.reason
-	if report.Failure != "" && f.State.Chain != nil && !s.says(jobFailing) { // other failures are described with their run
+	longTickFails := report.Failure != "" && f.State.Chain != nil // runNotes describes any other failure
+	if longTickFails && !s.says(jobFailing) {
 		notes = append(notes, "The job is failing: "+report.Failure+".")
 	}
 	notOverdue := report.Overdue.IsZero() // Overdue is the late tick
@@ -183,7 +189,7 @@ func healthNotes(f *Facts, s story) (notes []string) {
 		notes = append(notes, "This tick does not make the job overdue: it was due before a pause ended, or before the observer saw the current schedule.")
 	case notOverdue, reason == Overdue, s.says(jobOverdue):
 		// No note: the job is not overdue, or the main text says that it is.
-	case report.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless:
+	case report.Overdue.Equal(f.Tick), f.Tick.IsZero(), f.Tickless: // there is no other tick to name
 		notes = append(notes, "The job is overdue, and no later tick has completed.")
 	default:
 		notes = append(notes, "The job is overdue: tick "+f.words.Tick(report.Overdue)+" was not completed in time.")
@@ -191,7 +197,9 @@ func healthNotes(f *Facts, s story) (notes []string) {
 	return notes
 }
 
-// deploymentNotes names what an existing function's deployment lacks, unless the main text does.
+// deploymentNotes names what an existing function's deployment lacks: the lock policy, what the observer needs
+// to continue a long job, and proof that the wrapper starts. It omits a problem that a finding names, and
+// omits the policy if the tick has run anyway.
 func deploymentNotes(f *Facts, s story) (notes []string) {
 	if f.MissingPolicy != "" && !s.lead.reason.Ran() && !s.says(missingPolicy) {
 		notes = append(notes, "The function's "+f.MissingPolicy+".")
@@ -214,10 +222,12 @@ func runCautions(f *Facts, s story, steps []Step) (notes []string) {
 	if !suggestsRun {
 		return nil
 	}
+	// No old lock was found, but a job without a completed tick may still have been renamed.
 	firstRun := f.discovered() && !f.mayBeRenamed() && f.State.Tick.IsZero()
 	if firstRun && f.CatchesUp() {
 		notes = append(notes, "If you renamed the function or its trigger, a first run repeats earlier work. Copy the old lock's progress with `progress --start-from` first.")
 	}
+	// A job that does not catch up does an earlier tick's work only if its handler reads the event's time.
 	realTick := !f.Tick.IsZero() && s.lead.reason != NotDue
 	earlierTick := !f.Latest || f.superseded()
 	if realTick && earlierTick && !f.CatchesUp() && !f.Tickless {
@@ -228,6 +238,8 @@ func runCautions(f *Facts, s story, steps []Step) (notes []string) {
 
 // errorNote shows the history's copy of an error that the lock item has shortened, unless a finding or another
 // note shows it. If that copy is also cut off, the note refers to the log.
+//
+// It returns nil if the history has no copy, or if the operator asked about another tick than the last run's.
 func errorNote(f *Facts, s story) []string {
 	last := f.lastRunOfWorst()
 	if f.WholeError == "" || last == nil {
@@ -238,7 +250,7 @@ func errorNote(f *Facts, s story) []string {
 	switch {
 	case aboutOtherTick:
 		return nil
-	case !f.hasWholeError():
+	case !f.hasWholeError(): // the history has cut off its copy too
 		return []string{"The log has the last run's whole error, which begins: " + errtext.Plain(f.WholeError)}
 	case s.says(wholeError), inRunNotes:
 		return nil

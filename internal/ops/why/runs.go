@@ -28,32 +28,33 @@ const (
 // completed diagnoses a tick that is completed according to the lock item or the history. It returns nil for
 // any other tick, even if a later tick has completed.
 func completed(f *Facts) *finding {
-	if r, found := f.completion(); found {
-		text := fmt.Sprintf("%s was completed at %s, after running for %s.", f.name(), f.words.Time(r.At), totalWork(f, r))
+	if run, found := f.completedRun(); found {
+		text := fmt.Sprintf("%s was completed at %s, after running for %s.", f.jobAndTick(), f.words.Time(run.At), totalWork(f, run))
 		return &finding{reason: Completed, text: text}
 	}
-	// A later delivery can show a completion that is missing from the history.
-	sawCompletion := slices.ContainsFunc(f.Runs, func(d events.Detail) bool {
-		r, is := d.(events.RunEnded)
-		return is && r.DoneTick.Equal(f.Tick)
+	// The completion's own event may be lost. A later delivery then shows it, because DoneTick is the last
+	// completed tick that the delivery saw.
+	sawCompletion := slices.ContainsFunc(f.Runs, func(event events.Detail) bool {
+		run, hasEnded := event.(events.RunEnded)
+		return hasEnded && run.DoneTick.Equal(f.Tick)
 	})
 	done := f.State.Tick.Equal(f.Tick) || sawCompletion
 	if f.Tick.IsZero() || !done {
 		return nil
 	}
-	return &finding{reason: Completed, text: f.name() + " was completed."}
+	return &finding{reason: Completed, text: f.jobAndTick() + " was completed."}
 }
 
 // totalWork formats the running time of a completed tick, summed over its continued invocations. For a
 // forced rerun, it counts only the last invocation.
 func totalWork(f *Facts, last events.RunEnded) string {
 	invocations := 1
-	for _, d := range f.Runs {
-		r, ended := d.(events.RunEnded)
-		continued := ended && r.Outcome == string(singleton.Continued)
+	for _, event := range f.Runs {
+		run, ended := event.(events.RunEnded)
+		continued := ended && run.Outcome == string(singleton.Continued)
 		if continued && !last.Forced {
 			invocations++
-			last.WorkedMS += r.WorkedMS // last is a copy, which collects the sum
+			last.WorkedMS += run.WorkedMS // last is a copy, which collects the sum
 		}
 	}
 	if invocations == 1 {
@@ -72,29 +73,30 @@ func lastRun(f *Facts) *finding {
 	if !f.Tick.IsZero() {
 		return nil
 	}
-	return cmp.Or(completed(f), ended(f))
+	return cmp.Or(completed(f), recordedRun(f))
 }
 
-// ended diagnoses a tick from the outcome of its recorded run. It returns nil if no run is
+// recordedRun diagnoses a tick from the outcome of its recorded run. It returns nil if no run is
 // recorded.
-func ended(f *Facts) *finding {
-	switch r := f.mostRelevantRun().(type) {
+func recordedRun(f *Facts) *finding {
+	switch run := f.mostRelevantRun().(type) {
 	case events.RunStarted:
-		return died(f, r)
+		return died(f, run)
 	case events.RunEnded:
-		verb, because := f.words.Outcome(show.Result(r))
-		if r.Outcome == string(singleton.Expired) {
-			because = fmt.Sprintf("it arrived %s late, and the job's MaxAge is %s", show.Between(f.Tick, r.At, 0), show.Span(f.Spec.MaxAge))
+		// For example, the verb is "was skipped", and because names the holder.
+		verb, because := f.words.Outcome(show.Result(run))
+		if run.Outcome == string(singleton.Expired) {
+			because = fmt.Sprintf("it arrived %s late, and the job's MaxAge is %s", show.Between(f.Tick, run.At, 0), show.Span(f.Spec.MaxAge))
 		}
 		handlerStarted := because == "" // only a run that never started has a reason
 		if handlerStarted {
-			return interrupted(f, r, verb)
+			return interrupted(f, run, verb)
 		}
 		next := f.runTick().introduce(catchUpAdvice(f))
-		if r.Outcome == string(singleton.Paused) && f.jobPaused() {
+		if run.Outcome == string(singleton.Paused) && f.jobPaused() {
 			next = endOfPause(f)
 		}
-		return &finding{reason: reasonOf(f, r), text: fmt.Sprintf("%s %s because %s.", f.name(), verb, because), next: next}
+		return &finding{reason: reasonOf(f, run), text: fmt.Sprintf("%s %s because %s.", f.jobAndTick(), verb, because), next: next}
 	}
 	return nil
 }
@@ -115,23 +117,24 @@ func reasonOf(f *Facts, r events.RunEnded) Reason {
 
 // interrupted diagnoses a run that ended before its work was done. The verb describes its outcome, as in
 // "failed".
-func interrupted(f *Facts, r events.RunEnded, verb string) *finding {
-	found := &finding{reason: reasonOf(f, r), next: afterFailure(f, r)}
-	text := fmt.Sprintf("%s %s at %s", f.name(), verb, f.words.Time(r.At))
-	if singleton.Outcome(r.Outcome) != health.Released {
-		text += ", after running for " + workTime(r)
+func interrupted(f *Facts, run events.RunEnded, verb string) *finding {
+	found := &finding{reason: reasonOf(f, run), next: afterFailure(f, run)}
+	text := fmt.Sprintf("%s %s at %s", f.jobAndTick(), verb, f.words.Time(run.At))
+	if singleton.Outcome(run.Outcome) != health.Released {
+		text += ", after running for " + workTime(run)
 	}
-	if !r.RunsTick.IsZero() && r.RunsTick.Before(r.Tick) {
-		text += " to finish the earlier tick " + f.words.Tick(r.RunsTick)
+	ranEarlierTick := !run.RunsTick.IsZero() && run.RunsTick.Before(run.Tick)
+	if ranEarlierTick {
+		text += " to finish the earlier tick " + f.words.Tick(run.RunsTick)
 	}
-	if last := f.State.Prev; last != nil && last.RequestID == r.RequestID && f.hasWholeError() {
+	if last := f.State.Prev; last != nil && last.RequestID == run.RequestID && f.hasWholeError() {
 		// This is the job's last run, so its whole error is known.
-		r.Error = f.errorOf(last)
+		run.Error = f.errorOf(last)
 		found.says = wholeError
 	}
-	notStopped := r.StoppedBy == "" && r.StoppedFor.IsZero()
-	if r.Error != "" && notStopped { // a stopped run's error would only repeat who stopped it
-		text += ": " + errtext.Plain(r.Error)
+	notStopped := run.StoppedBy == "" && run.StoppedFor.IsZero()
+	if run.Error != "" && notStopped { // a stopped run's error would only repeat who stopped it
+		text += ": " + errtext.Plain(run.Error)
 	}
 	found.text = text + "."
 	return found
@@ -139,38 +142,41 @@ func interrupted(f *Facts, r events.RunEnded, verb string) *finding {
 
 // afterFailure returns the next step after a run that failed, was stopped, or had its lock released. The step
 // is to wait if Lambda will still retry the delivery, and otherwise to run the tick.
-func afterFailure(f *Facts, r events.RunEnded) Step {
+func afterFailure(f *Facts, run events.RunEnded) Step {
 	attempts := 0 // retries of a delivery share its request ID
-	for _, d := range f.Runs {
-		if d.About().RequestID == r.RequestID {
+	for _, event := range f.Runs {
+		if event.About().RequestID == run.RequestID {
 			attempts++
 		}
 	}
 	// Lambda does not retry manual runs, which are synchronous.
-	scheduled := r.TickSource == events.KindSchedule || r.TickSource == events.KindRule
-	retryDue := attempts <= f.Spec.Retries && f.Now.Sub(r.At) < retryWindow
-	reason := Reason(r.Outcome)
+	scheduled := run.TickSource == events.KindSchedule || run.TickSource == events.KindRule
+	hasRetriesLeft := attempts <= f.Spec.Retries // the first attempt is not a retry
+	retryDue := hasRetriesLeft && f.Now.Sub(run.At) < retryWindow
+	reason := Reason(run.Outcome)
 	switch {
 	case reason == Stopped:
 		return f.runTick().introduce(catchUpAdvice(f))
 	case scheduled && retryDue && reason != Released:
 		return f.watch().introduce(fmt.Sprintf("Lambda will retry within minutes (%d of %d attempts so far). To watch:", attempts, f.Spec.Retries+1))
-	case yielded(f, r.Outcome):
+	case yieldedAtCursor(f, run.Outcome):
 		return f.runTick().introduce(resumeNow)
 	}
-	return f.runTick().introduce(logHint(f, r.LogStream) + fixAndRerun)
+	return f.runTick().introduce(logHint(f, run.LogStream) + fixAndRerun)
 }
 
-// yielded reports whether a run ran out of time and left a cursor for the next run.
-func yielded(f *Facts, outcome string) bool {
+// yieldedAtCursor reports whether a run ran out of time and left a cursor for the next run.
+func yieldedAtCursor(f *Facts, outcome string) bool {
 	outOfTime := Reason(outcome) == OutOfTime || Reason(outcome) == Continued
 	hasCursor := f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick)
 	return outOfTime && hasCursor
 }
 
 // repeatRun returns the command that repeats the tick's failed run. If the tick is not completed, that is an
-// ordinary run. Otherwise the failed run was either a retry of skipped items or a forced rerun, and the
-// command must match, because --force would repeat all items.
+// ordinary run.
+//
+// For a completed tick, the failed run was either a retry of skipped items or a forced rerun. The command is
+// of the same kind, because a forced rerun in place of a retry would repeat all items.
 func repeatRun(f *Facts) Command {
 	lock := f.State
 	if f.Tick.IsZero() || f.Tick.After(lock.Tick) {
@@ -182,7 +188,7 @@ func repeatRun(f *Facts) Command {
 	if rerun := lock.Rerun; rerun != nil && !rerun.Done && rerun.Tick.Equal(f.Tick) {
 		retriesItems = itemloop.IsRetry(rerun.ID)
 	}
-	if retriesItems && f.deployed() {
+	if retriesItems && f.hasFunction() {
 		return f.run(f.Tick, health.RetryFlags(f.Tick)...)
 	}
 	return f.forceTick()
@@ -190,14 +196,16 @@ func repeatRun(f *Facts) Command {
 
 // requestFailed diagnoses a tick whose manual run failed before the function could record anything.
 // In that case, only the CLI has recorded the failure.
+//
+// It returns nil if there is no such request, or if the request was for another tick.
 func requestFailed(f *Facts) *finding {
-	r := f.FailedRequest
-	if r == nil || !r.Tick.Equal(f.Tick) {
+	request := f.FailedRequest
+	if request == nil || !request.Tick.Equal(f.Tick) {
 		return nil
 	}
-	found := &finding{reason: Failed, text: requestFailure(f, r), next: runAfterError(f, r.Error), says: failedRequest}
-	if singleton.Outcome(r.Outcome).Err() { // an outcome that is an error is its own reason code
-		found.reason = Reason(r.Outcome)
+	found := &finding{reason: Failed, text: requestFailure(f, request), next: runAfterError(f, request.Error), says: failedRequest}
+	if singleton.Outcome(request.Outcome).Err() { // an outcome that is an error is its own reason code
+		found.reason = Reason(request.Outcome)
 	}
 	return found
 }
@@ -211,9 +219,11 @@ func runAfterError(f *Facts, message string) Step {
 	return f.runTick().introduce(fixAndRerun)
 }
 
-func requestFailure(f *Facts, r *events.ControlChanged) string {
-	name := f.forRun(&control.Record{Tick: r.Tick}).name()
-	return fmt.Sprintf("%s failed when %s ran it manually at %s: %s.", name, r.By, f.words.Time(r.At), cmp.Or(errtext.Plain(r.Error), r.Outcome))
+// requestFailure describes a manual run that only the CLI has recorded, as in "JOB tick T failed when ana ran
+// it manually at TIME: ERROR." Without an error, it names the outcome.
+func requestFailure(f *Facts, request *events.ControlChanged) string {
+	name := f.forRun(&control.Record{Tick: request.Tick}).jobAndTick()
+	return fmt.Sprintf("%s failed when %s ran it manually at %s: %s.", name, request.By, f.words.Time(request.At), cmp.Or(errtext.Plain(request.Error), request.Outcome))
 }
 
 // logHint returns a sentence that names a run's log stream, with a trailing space. It returns "" if the group
@@ -226,14 +236,14 @@ func logHint(f *Facts, stream string) string {
 }
 
 // died diagnoses a run that recorded its start but never recorded a result.
-func died(f *Facts, r events.RunStarted) *finding {
-	next := catchUpAdvice(f)
-	if log := logHint(f, r.LogStream); log != "" {
-		next = log + "To run it again:"
+func died(f *Facts, run events.RunStarted) *finding {
+	advice := catchUpAdvice(f)
+	if log := logHint(f, run.LogStream); log != "" {
+		advice = log + "To run it again:"
 	}
 	return &finding{
-		reason: Died, text: fmt.Sprintf("%s started at %s and recorded no result: it was killed, ran out of memory or timed out.", f.name(), f.words.Time(r.Began)),
-		next: f.runTick().introduce(next),
+		reason: Died, text: fmt.Sprintf("%s started at %s and recorded no result: it was killed, ran out of memory or timed out.", f.jobAndTick(), f.words.Time(run.Began)),
+		next: f.runTick().introduce(advice),
 	}
 }
 
@@ -264,15 +274,15 @@ func deadLetter(f *Facts) *finding {
 		if f.UnthrottleCommand != "" {
 			found.next = Command{line: f.UnthrottleCommand}.introduce("The next tick will cover this interval. Unless the lock table is being restored, remove the concurrency limit:")
 		}
-	case fromLastRun && yielded(f, last.Outcome):
+	case fromLastRun && yieldedAtCursor(f, last.Outcome):
 		how = "ran out of time"
 		found.next = f.runTick().introduce(resumeNow)
 	case letter.Attempts == 1:
 		how = "failed its only attempt"
 	}
-	found.text = f.name() + " " + how + " and is in the dead-letter queue."
+	found.text = f.jobAndTick() + " " + how + " and is in the dead-letter queue."
 	if letter.Error != "" {
-		found.text = fmt.Sprintf("%s %s and is in the dead-letter queue: %s.", f.name(), how, errtext.Plain(letter.Error))
+		found.text = fmt.Sprintf("%s %s and is in the dead-letter queue: %s.", f.jobAndTick(), how, errtext.Plain(letter.Error))
 	}
 	if fromLastRun && len(letter.Error) >= len(f.WholeError) { // the history's copy would add nothing
 		found.says = wholeError
@@ -280,9 +290,11 @@ func deadLetter(f *Facts) *finding {
 	return found
 }
 
-// lastFailure describes the job's last run if it started after the tick and neither completed nor continued.
-// Otherwise it returns "". It also returns "" if the tick's finding, whose reason code is the argument,
-// already describes that run.
+// lastFailure describes the job's last run if it started after the tick was due, and neither completed nor
+// continued, as in "The last run, for tick T, failed at TIME: ERROR." Otherwise it returns "".
+//
+// It also returns "" for the tick's own run, because the tick's finding describes that run. The exception is a
+// tickReason of Completed: that finding describes the completion, and not a rerun that failed later.
 func lastFailure(f *Facts, tickReason Reason) string {
 	last := f.State.Prev
 	if last == nil || f.Tick.IsZero() || !last.Started.After(f.Tick) {

@@ -11,13 +11,14 @@ import (
 // Scheduler's one-minute precision and a cold start.
 const maxDeliveryDelay = 90 * time.Second
 
-// inFuture diagnoses a tick that is not due yet.
+// inFuture diagnoses a tick that is not due yet, and suggests a run for the current time instead. It returns
+// nil for any other tick.
 func inFuture(f *Facts) *finding {
 	if !f.Tick.After(f.Now) {
 		return nil
 	}
 	next := f.run(time.Time{}, "--tick", "now").introduce("To process what is due now:")
-	if !f.deployed() {
+	if !f.hasFunction() {
 		next = f.runTick().introduce("To run it now, without a tick:")
 	}
 	if !f.NextTick.IsZero() && !f.NextTick.Equal(f.Tick) {
@@ -26,7 +27,8 @@ func inFuture(f *Facts) *finding {
 	return &finding{reason: NotDue, text: fmt.Sprintf("%s is not due yet: %s is in the future.", f.Spec.Name, f.words.Tick(f.Tick)), next: next}
 }
 
-// beforeEpoch diagnoses a requested time before 1970, which is usually a typo.
+// beforeEpoch diagnoses a requested time before 1970, which is usually a typo. It returns nil for a later
+// time, and if there is no tick.
 func beforeEpoch(f *Facts) *finding {
 	if f.Tick.IsZero() || f.Tick.UnixMilli() > 0 {
 		return nil
@@ -41,7 +43,8 @@ func beforeEpoch(f *Facts) *finding {
 // or else to the first. It returns nil if the time is a tick, or if the schedule is unknown.
 func notDue(f *Facts) *finding {
 	previousTick := f.Before
-	scheduleKnown := !previousTick.IsZero() || !f.Next.IsZero()
+	followingTick := f.Next
+	scheduleKnown := !previousTick.IsZero() || !followingTick.IsZero()
 	if f.Tick.IsZero() || f.Due || !scheduleKnown {
 		return nil
 	}
@@ -49,7 +52,7 @@ func notDue(f *Facts) *finding {
 	if f.Spec.TimeZone != "" {
 		schedule += " in " + f.Spec.TimeZone
 	}
-	next := Step{Text: fmt.Sprintf("The first tick is at %s.", f.words.Tick(f.Next))}
+	next := Step{Text: fmt.Sprintf("The first tick is at %s.", f.words.Tick(followingTick))}
 	if !previousTick.IsZero() {
 		next = f.command("why", "--at", exactTime(previousTick)).introduce(fmt.Sprintf("To diagnose the previous tick, %s:", f.words.Tick(previousTick)))
 	}
@@ -62,8 +65,8 @@ func disabled(f *Facts) *finding {
 	if !f.Disabled || f.superseded() {
 		return nil
 	}
-	text := f.name() + " was not delivered because the schedule is disabled in the stack."
-	next := "Enable the schedule and deploy."
+	text := f.jobAndTick() + " was not delivered because the schedule is disabled in the stack."
+	advice := "Enable the schedule and deploy."
 	switch {
 	case f.Spec.After != "":
 		return disabledFollower(f)
@@ -71,34 +74,36 @@ func disabled(f *Facts) *finding {
 		return outsideDates(f)
 	case f.Adopted():
 		text = noRecordedRun(f)
-		next = "Enable its trigger."
+		advice = "Enable its trigger."
 	case f.Health.Off != "": // the schedule was turned off outside a deployment
-		text = f.name() + " has no recorded run, and the schedule " + show.Disabled(f.Health.Off) + "."
-		next = "Restore the schedule; a deployment without changes does not restore it."
+		text = f.jobAndTick() + " has no recorded run, and the schedule " + show.Disabled(f.Health.Off) + "."
+		advice = "Restore the schedule; a deployment without changes does not restore it."
 	}
-	return &finding{reason: Disabled, text: text, next: f.runTick().introduce(next + " To run it now:")}
+	return &finding{reason: Disabled, text: text, next: f.runTick().introduce(advice + " To run it now:")}
 }
 
 // outsideDates diagnoses a tick of a schedule that has not started yet or has ended. It returns nil for a tick
 // that was due before the end.
 func outsideDates(f *Facts) *finding {
-	ended := !f.Ends.IsZero() && f.Ends.Before(f.Now)
-	if ended && !f.Tick.After(f.Ends) { // the tick was due before the end, so another rule explains it
+	scheduleEnded := !f.Ends.IsZero() && f.Ends.Before(f.Now)
+	dueBeforeEnd := !f.Tick.After(f.Ends)
+	if scheduleEnded && dueBeforeEnd { // another rule explains the tick
 		return nil
 	}
 	return &finding{
-		reason: Disabled, text: f.name() + " was not due, because it is outside the schedule's start and end dates.",
+		reason: Disabled, text: f.jobAndTick() + " was not due, because it is outside the schedule's start and end dates.",
 		next: Step{Text: "If the job should run, change those dates."},
 	}
 }
 
-// unpermitted diagnoses a function whose role cannot acquire the lock. Its runs leave no record.
+// unpermitted diagnoses a function whose role cannot acquire the lock. Its runs leave no record. It returns
+// nil if the role has the policy, or if a later tick has completed.
 func unpermitted(f *Facts) *finding {
 	if f.MissingPolicy == "" || f.superseded() {
 		return nil
 	}
 	return &finding{
-		reason: Blocked, text: f.name() + " cannot run: " + f.MissingPolicy + ".", says: missingPolicy,
+		reason: Blocked, text: f.jobAndTick() + " cannot run: " + f.MissingPolicy + ".", says: missingPolicy,
 		next: f.inspect().introduce("After you fix the role, check the function:"),
 	}
 }
@@ -106,12 +111,13 @@ func unpermitted(f *Facts) *finding {
 // justDue diagnoses a tick that became due so recently that its run may not be recorded yet. It returns nil
 // after the delivery delay and the wait for the lock have passed, or if a later tick has completed.
 func justDue(f *Facts) *finding {
-	lockWait := f.Spec.Contend()
+	lockWait := f.Spec.Contend() // how long a run tries to acquire the lock
 	if f.State.Held() {
 		// The run may wait for the lock until it times out, for example under the Wait policy.
 		lockWait = max(lockWait, f.Spec.Timeout)
 	}
-	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > maxDeliveryDelay+lockWait {
+	shouldBeRecorded := f.Now.Sub(f.Tick) > maxDeliveryDelay+lockWait
+	if !f.Due || f.superseded() || shouldBeRecorded {
 		return nil
 	}
 	status := "no run is recorded yet"
@@ -119,7 +125,7 @@ func justDue(f *Facts) *finding {
 		status = "may be waiting for the lock, which is held by " + f.words.Holder(f.State)
 	}
 	return &finding{
-		reason: JustDue, text: fmt.Sprintf("%s was due %s, and %s.", f.name(), show.Ago(f.Now, f.Tick), status),
+		reason: JustDue, text: fmt.Sprintf("%s was due %s, and %s.", f.jobAndTick(), show.Ago(f.Now, f.Tick), status),
 		next: f.watch().introduce("Wait a minute, or watch the job:"),
 	}
 }
@@ -132,12 +138,12 @@ func unreadable(f *Facts) *finding {
 	}
 	if f.Health.HistoryUnread != nil { // the lock item may have been deleted
 		return &finding{
-			reason: Unknown, text: fmt.Sprintf("%s has no run on the lock item, and its other records could not be read.", f.name()),
+			reason: Unknown, text: fmt.Sprintf("%s has no run on the lock item, and its other records could not be read.", f.jobAndTick()),
 			next: f.runTick().introduce("Fix the read errors below and retry. Run the tick only if the function's log shows no run of it:"),
 		}
 	}
 	return &finding{
-		reason: Unknown, text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.name()),
+		reason: Unknown, text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.jobAndTick()),
 		next: f.runTick().introduce("Fix the read errors below and retry, or run the tick:"),
 	}
 }
@@ -146,15 +152,16 @@ func unreadable(f *Facts) *finding {
 // another schedule then, or none, so a run could do the same day's work twice. It applies only to a job that
 // had already run, and that does not catch up.
 func beforeSchedule(f *Facts) *finding {
-	// Both the deployment and the observer show that the current schedule began after the tick.
-	changedLater := f.Due && f.Tick.Before(f.AdoptedBy) && f.Tick.Before(f.Health.Since)
-	latestIsSuperseded := f.Latest && f.superseded() // the completed tick is not on the current schedule
+	beforeDeployment := f.Tick.Before(f.AdoptedBy)
+	beforeMonitoring := f.Tick.Before(f.Health.Since)
+	changedLater := f.Due && beforeDeployment && beforeMonitoring // both show that the schedule began later
+	latestIsSuperseded := f.Latest && f.superseded()              // the completed tick is not on the current schedule
 	hadRun := f.wasJobAtTick() || latestIsSuperseded
 	if !changedLater || !hadRun || f.CatchesUp() {
 		return nil
 	}
 	found := &finding{
-		reason: NoTrace, says: neverDue, text: f.name() + " has no recorded run, but it may never have been due: the trigger was changed or enabled later.",
+		reason: NoTrace, says: neverDue, text: f.jobAndTick() + " has no recorded run, but it may never have been due: the trigger was changed or enabled later.",
 		next: f.runTick().introduce("Run it only if no tick of an earlier schedule does the same work:"),
 	}
 	if f.superseded() {
@@ -169,6 +176,8 @@ func beforeSchedule(f *Facts) *finding {
 
 // noTrace diagnoses a scheduled tick that has no record at all. It lists the possible causes, unless an outage
 // or the function's adoption explains the tick.
+//
+// It returns nil if the time is not on the schedule.
 func noTrace(f *Facts) *finding {
 	if !f.Due {
 		return nil
@@ -177,7 +186,7 @@ func noTrace(f *Facts) *finding {
 	if droppedByOutage(f) || f.predatesAdoption() {
 		return found
 	}
-	found.text = f.name() + " has no recorded run: the tick was not delivered, the function did not start or could not reach the lock table, or the run's events were lost."
+	found.text = f.jobAndTick() + " has no recorded run: the tick was not delivered, the function did not start or could not reach the lock table, or the run's events were lost."
 	if f.Logs != "" && !f.Adopted() { // for an adopted function, [withLogCheck] adds this advice
 		found.next.Text = fmt.Sprintf("Check the log group %s, then run the tick:", f.Logs)
 	}
@@ -188,16 +197,17 @@ func noTrace(f *Facts) *finding {
 // adoption, unless an outage explains the missing run.
 func noRecordedRun(f *Facts) string {
 	if f.predatesAdoption() && !droppedByOutage(f) {
-		return f.name() + " has no recorded run, but it may have run before the function became a job."
+		return f.jobAndTick() + " has no recorded run, but it may have run before the function became a job."
 	}
-	return f.name() + " has no recorded run."
+	return f.jobAndTick() + " has no recorded run."
 }
 
-// neverRun is the fallback for a job with no known schedule and no relevant run.
+// neverRun is the fallback if no rule applies, as for a job with no known schedule and no relevant run. It is
+// never nil.
 func neverRun(f *Facts) *finding {
 	runNow := f.runTick().introduce("To run it now:")
 	switch {
-	case f.Tick.IsZero() && f.Health.Cause != "":
+	case f.Tick.IsZero() && f.Health.Cause != "": // only an overdue job has a cause
 		return &finding{reason: NoTrace, text: f.Spec.Name + " is overdue: " + f.Health.Cause + ".", next: runNow, says: jobOverdue}
 	case !f.State.Exists && f.Adopted():
 		return &finding{

@@ -36,6 +36,9 @@ func allSteps(f *Facts, s story, advice []Step) []Step {
 // withPrerequisites inserts the steps that a run needs before the first step that runs the job. A pause must
 // always end first. The lock must be freed only if that run is the main advice, because optional work is no
 // reason to stop another run.
+//
+// For a paused job, a run thus becomes a resume, followed by the run with the prefix "Then: ". Steps that need
+// nothing are returned unchanged.
 func withPrerequisites(f *Facts, steps []Step) []Step {
 	firstRun := slices.IndexFunc(steps, func(s Step) bool { return s.Command.effect == runs })
 	if firstRun < 0 {
@@ -46,7 +49,7 @@ func withPrerequisites(f *Facts, steps []Step) []Step {
 		end := endOfPause(f)
 		prerequisites = append(prerequisites, end.Command.introduce("No run starts while the job is paused. "+end.Text))
 	}
-	if firstRun == 0 {
+	if firstRun == 0 { // the run is the main advice
 		prerequisites = append(prerequisites, freeLock(f)...)
 	}
 	if len(prerequisites) == 0 {
@@ -56,9 +59,9 @@ func withPrerequisites(f *Facts, steps []Step) []Step {
 	return slices.Concat(steps[:firstRun], prerequisites, []Step{run}, steps[firstRun+1:])
 }
 
-// freeLock returns the steps that an operator must take to free the lock before running the
-// job. It returns nil if the lock is free, or if a new run would wait, queue or take over by
-// itself.
+// freeLock returns the steps that an operator must take to free the lock before running the job: release a
+// dead holder's lock, or watch or stop a live holder. It returns nil if the lock is free, or if a new run
+// would wait, queue or take over by itself.
 func freeLock(f *Facts) []Step {
 	policy := f.Spec.WithDefaults().Policy
 	switch {
@@ -83,33 +86,35 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 	if !f.neverLocked() || advice.Command.effect != runs || f.superseded() {
 		return nil
 	}
-	if !f.Tick.After(f.Health.Since) { // the command omits a tick from before a schedule change or a resume
+	monitored := f.Tick.After(f.Health.Since) // the tick follows the last schedule change or resume
+	if !monitored {                           // the command would omit the tick
 		return nil
 	}
-	due := Command{line: f.FormatCommand("run", "", "--due")} // the command names no job
+	runDue := Command{line: f.FormatCommand("run", "", "--due")} // the command names no job
 	blockedWithoutHolder := s.lead.reason == Blocked && !f.State.Held()
 	unexplained := s.lead.reason == NoTrace || blockedWithoutHolder
 	switch {
 	case droppedByOutage(f):
-		return []Step{due.introduce("To run the newest due tick of every job that the outage affected:")}
+		return []Step{runDue.introduce("To run the newest due tick of every job that the outage affected:")}
 	case unexplained && f.Due:
-		return []Step{due.introduce("If an outage of the lock table dropped this tick, run the newest due tick of every job:")}
+		return []Step{runDue.introduce("If an outage of the lock table dropped this tick, run the newest due tick of every job:")}
 	}
 	return nil
 }
 
 // triggerSteps explains where to look for a missing tick, and how to accept a trigger that is off.
 func triggerSteps(f *Facts, s story) (steps []Step) {
-	missing := s.lead.reason == NoTrace && tickClosure(f) == nil
-	suspectsSchedule := missing || f.Health.Off != ""
+	tickMissing := s.lead.reason == NoTrace && tickClosure(f) == nil
+	turnedOff := f.Health.Off != "" // outside a deployment
+	suspectsSchedule := tickMissing || turnedOff
 	if f.ScheduleCommand != "" && suspectsSchedule {
 		steps = append(steps, Command{line: f.ScheduleCommand}.introduce("Check that the schedule is enabled:"))
 	}
-	if missing && f.discovered() {
+	if tickMissing && f.discovered() {
 		steps = append(steps, f.command("check").introduce("A function without the solotick policy or layer cannot record its runs. Check the function:"))
 	}
 	if f.Health.Level() == health.Disabled {
-		steps = append(steps, f.change("progress", "--close").introduce("If the change of the trigger is intended, close its incident:"))
+		steps = append(steps, f.commandWithReason("progress", "--close").introduce("If the change of the trigger is intended, close its incident:"))
 	}
 	return steps
 }
@@ -117,47 +122,48 @@ func triggerSteps(f *Facts, s story) (steps []Step) {
 // purgeQueues returns one step for each dead-letter queue with messages, which purges the queue to clear its
 // alarm. The text says whether the queue's ticks may still need work.
 func purgeQueues(f *Facts) (steps []Step) {
-	for _, q := range f.Queues {
-		count := strconv.Itoa(q.Ticks)
-		if q.More {
+	for _, queue := range f.Queues {
+		count := strconv.Itoa(queue.Ticks)
+		if queue.More {
 			count = "more than " + count
 		}
-		text := fmt.Sprintf("Dead letters: %s, the newest for tick %s", count, f.words.Tick(q.Newest))
-		if q.Error != "" && f.Letter == nil {
-			text += ": " + errtext.Plain(q.Error)
+		text := fmt.Sprintf("Dead letters: %s, the newest for tick %s", count, f.words.Tick(queue.Newest))
+		if queue.Error != "" && f.Letter == nil { // the tick's own dead letter has the more relevant error
+			text += ": " + errtext.Plain(queue.Error)
 		}
 		advice := "After you find the cause, purge the queue to clear its alarm:"
-		if hasUnfinishedTick(f, q) {
+		if hasUnfinishedTick(f, queue) {
 			advice = "Some of these ticks may still have unfinished work. After you do or close that work, purge the queue to clear its alarm:"
-		} else if recoveredFrom(f, q) {
+		} else if recoveredFrom(f, queue) {
 			advice = "The job has recovered: it has since completed tick " + f.words.Tick(f.State.Tick) + ". The queue's alarm clears only after you purge the old messages:"
 		}
-		steps = append(steps, Command{line: q.PurgeCommand}.introduce(text+". "+advice))
+		steps = append(steps, Command{line: queue.PurgeCommand}.introduce(text+". "+advice))
 	}
 	return steps
 }
 
 // hasUnfinishedTick reports whether a later tick has completed without doing the work of one of the
 // queue's ticks, or may have.
-func hasUnfinishedTick(f *Facts, q Queue) bool {
-	inQueue := func(e health.Entry) bool {
-		overlaps := !e.First.After(q.Newest) && !e.Last.Before(q.Oldest)
-		return overlaps || e.Includes(q.Oldest) || e.Includes(q.Newest)
+func hasUnfinishedTick(f *Facts, queue Queue) bool {
+	inQueue := func(entry health.Entry) bool {
+		overlaps := !entry.First.After(queue.Newest) && !entry.Last.Before(queue.Oldest)
+		return overlaps || entry.Includes(queue.Oldest) || entry.Includes(queue.Newest)
 	}
+	leftBehind := f.allWork.Passed().All() // the work that a later completed tick did not do
 	// MissedPending means that more ticks are about to count as missed.
-	return f.Health.MissedPending || slices.ContainsFunc(f.all.Passed().All(), inQueue)
+	return f.Health.MissedPending || slices.ContainsFunc(leftBehind, inQueue)
 }
 
 // recoveredFrom reports whether a run has completed the newest tick in the queue, or a later tick. It is false
 // if the job is failing, if a gap reaches that tick, or if the newest tick or the list is not known for certain.
-func recoveredFrom(f *Facts, q Queue) bool {
-	s := f.State
-	if q.More || q.Newest.IsZero() || f.Health.Failure != "" || f.all.Incomplete {
+func recoveredFrom(f *Facts, queue Queue) bool {
+	lock := f.State
+	if queue.More || queue.Newest.IsZero() || f.Health.Failure != "" || f.allWork.Incomplete {
 		return false
 	}
-	skipped := s.Gap != nil && !s.Gap.To.Before(q.Newest)
-	reached := !q.Newest.After(s.Tick)
-	return reached && !skipped
+	gapReachesNewest := lock.Gap != nil && !lock.Gap.To.Before(queue.Newest)
+	newestCompleted := !queue.Newest.After(lock.Tick)
+	return newestCompleted && !gapReachesNewest
 }
 
 // readLog returns the command that shows the log of the run that the diagnosis is about. It returns nil if
@@ -170,24 +176,26 @@ func readLog(f *Facts, s story) []Step {
 	return []Step{Command{line: f.LogCommand(stream, began)}.introduce("To read the run's log:")}
 }
 
-// runLog returns the log stream and start time of the last run of the job or its worst partition, if that run
-// failed and the question is about the job's current state or a tick in progress. Otherwise it uses the tick's
-// own run, and returns zero values if there is none.
+// runLog returns the log stream and start time of the run whose log the operator needs. That is usually the
+// tick's own run, and the results are zero if it has none.
+//
+// If the question is about the job's current state or a tick in progress, and the last run of the job or its
+// worst partition has failed, it is that run instead.
 func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 	lock := health.Worst(f.State, f.Now).State
 	tickInProgress := f.State.Chain != nil && f.afterCompletedTick()
-	current := f.Latest || tickInProgress
+	asksAboutPresent := f.Latest || tickInProgress
 	failedLater := !lock.Held() && lastFailure(f, reason) != ""
 	failed := health.Failed(lock, f.Now) || f.holderDied() || failedLater
-	if current && failed {
+	if asksAboutPresent && failed {
 		last := health.LastRun(lock)
 		return last.LogStream, last.Started
 	}
-	switch r := f.mostRelevantRun().(type) {
+	switch run := f.mostRelevantRun().(type) {
 	case events.RunStarted:
-		return r.LogStream, r.Began
+		return run.LogStream, run.Began
 	case events.RunEnded:
-		return r.LogStream, r.Began
+		return run.LogStream, run.Began
 	}
 	return "", time.Time{}
 }

@@ -12,11 +12,13 @@ import (
 
 // unfinishedWork returns all of the job's unfinished work, and the part of it to show. For a question about
 // the job's current state, that part is everything, because an alert may be about an earlier tick. Otherwise
-// it is the entries that include the requested time. Without Health, the list comes from the lock item and the
-// tick's history alone, and omits the job's current problem.
+// it is the entries that include the requested time.
+//
+// Without Health, the list comes from the lock item and the tick's history alone, and omits the job's current
+// problem.
 func unfinishedWork(f *Facts) (all, shown health.List) {
 	if !f.hasHealth() {
-		all = lockReport(f).WithRuns(f.History).Unfinished().Passed()
+		all = lockReport(f).WithRuns(f.History).Unfinished().Passed() // Passed omits the current problem
 	} else {
 		all = f.Health.WithRuns(f.History).Unfinished()
 	}
@@ -29,7 +31,7 @@ func unfinishedWork(f *Facts) (all, shown health.List) {
 	if betweenTicks {
 		// No work was due at this time, so drop the entries whose range only spans it. An entry that ends
 		// exactly at this time stays, because it can belong to a manual tick.
-		onlySpansTime := func(e health.Entry) bool { return !e.Last.Equal(f.Tick) }
+		onlySpansTime := func(entry health.Entry) bool { return !entry.Last.Equal(f.Tick) }
 		shown.Entries = slices.DeleteFunc(shown.Entries, onlySpansTime)
 	}
 	return all, shown
@@ -47,9 +49,9 @@ func lockReport(f *Facts) health.Report {
 // for any other tick. It reads only the lock item, because a closure does not change what happened to the
 // tick.
 func leftWork(f *Facts) *finding {
-	for _, e := range lockReport(f).Unfinished().All() {
-		if e.Kind == health.KindWorkLeft && e.Includes(f.Tick) {
-			return &finding{reason: Gap, text: fmt.Sprintf("%s: %s.", f.Spec.Name, e.Text()), says: workLeft}
+	for _, entry := range lockReport(f).Unfinished().All() {
+		if entry.Kind == health.KindWorkLeft && entry.Includes(f.Tick) {
+			return &finding{reason: Gap, text: fmt.Sprintf("%s: %s.", f.Spec.Name, entry.Text()), says: workLeft}
 		}
 	}
 	return nil
@@ -64,44 +66,47 @@ func hasRemedy(f *Facts, e health.Entry) bool {
 
 // remedySteps returns an entry's commands. If a rerun of its tick is unfinished, one step that resumes or
 // watches that rerun replaces them. The first step also describes the entry, unless the main text does.
-func remedySteps(f *Facts, s story, e health.Entry) []Step {
-	steps := entrySteps(f, e)
-	if r := f.State.Rerun; r != nil && !r.Done && rerunsOnly(e, r.Tick) {
+//
+// The entry must have a remedy; see [hasRemedy].
+func remedySteps(f *Facts, s story, entry health.Entry) []Step {
+	steps := entrySteps(f, entry)
+	if f.rerunUnfinished() && rerunsOnly(entry, f.State.Rerun.Tick) {
 		// The entry's command could discard the progress of that rerun.
 		steps = []Step{f.watch().introduce("Its rerun is in progress. " + waitOrWatch)}
 		if resume := resumeRerun(f); resume.exists() {
 			steps = []Step{resume.introduce("Its rerun is unfinished. After you fix the cause, resume it:")}
 		}
-		steps[0].Command.listed = true
+		steps[0].Command.listed = true // it counts as the entry's remedy
 	}
-	includesTick := e.Includes(f.Tick)
+	includesTick := entry.Includes(f.Tick)
 	switch {
-	case includesTick && s.says(workLeft) && e.Kind == health.KindWorkLeft:
+	case includesTick && s.says(workLeft) && entry.Kind == health.KindWorkLeft:
 		// The text stays as it is, because the main text describes the entry.
 	case includesTick && s.says(skippedOnPurpose):
-		steps[0].Text = sentence(e.Text()) + " The skip was on purpose, so run it only if you need that work after all. " + steps[0].Text
+		steps[0].Text = sentence(entry.Text()) + " The skip was on purpose, so run it only if you need that work after all. " + steps[0].Text
 	default:
-		steps[0].Text = sentence(e.Text()) + " " + steps[0].Text
+		steps[0].Text = sentence(entry.Text()) + " " + steps[0].Text
 	}
 	return steps
 }
 
 // rerunsOnly reports whether an entry includes the tick, and its remedy reruns only that tick. The remedy's
 // time may differ from the tick by less than a minute.
-func rerunsOnly(e health.Entry, tick time.Time) bool {
-	single := e.Remedy.Action == health.ForceTick || e.Remedy.Action == health.RetrySkipped
-	return single && e.Includes(tick) && e.Remedy.Last.Sub(tick).Abs() < time.Minute
+func rerunsOnly(entry health.Entry, tick time.Time) bool {
+	rerunsOneTick := entry.Remedy.Action == health.ForceTick || entry.Remedy.Action == health.RetrySkipped
+	targetsTick := entry.Remedy.Last.Sub(tick).Abs() < time.Minute
+	return rerunsOneTick && entry.Includes(tick) && targetsTick
 }
 
 // entrySteps returns the entry's remedy and the alternative that closes it, if it has them.
-func entrySteps(f *Facts, e health.Entry) (steps []Step) {
-	for i, step := range e.Steps(f.Spec.Name) {
-		command := Command{line: f.FormatCommand(step.Args...), tick: e.Last, listed: true}
-		isRemedy := i == 0 && e.Remedy.Action != health.NoAction // any other step closes the entry
+func entrySteps(f *Facts, entry health.Entry) (steps []Step) {
+	for i, step := range entry.Steps(f.Spec.Name) {
+		command := Command{line: f.FormatCommand(step.Args...), tick: entry.Last, listed: true}
+		isRemedy := i == 0 && entry.Remedy.Action != health.NoAction // any other step closes the entry
 		if isRemedy {
 			command.effect = runs
 		}
-		if command.effect == runs && !f.deployed() {
+		if command.effect == runs && !f.hasFunction() { // only a stack names the function to invoke
 			command.line += " # with --stack instead of --table"
 		}
 		steps = append(steps, command.introduce(step.Text))
@@ -116,37 +121,38 @@ func closingSteps(f *Facts, e health.Entry) []Step {
 
 // otherRemedies returns the steps of the entries that the advice does not deal with.
 func otherRemedies(f *Facts, s story, advice []Step) (steps []Step) {
-	for _, e := range f.shown.Entries {
-		if getsOwnStep(f, advice[0].Command, e) {
-			steps = append(steps, remedySteps(f, s, e)...)
+	for _, entry := range f.shownWork.Entries {
+		if getsOwnStep(f, advice[0].Command, entry) {
+			steps = append(steps, remedySteps(f, s, entry)...)
 		}
 	}
 	return steps
 }
 
-// getsOwnStep reports whether an entry's remedy follows the advice. A job that may have been renamed gets
-// none, because a run would repeat earlier work.
-func getsOwnStep(f *Facts, advice Command, e health.Entry) bool {
-	return hasRemedy(f, e) && !dealsWith(f, advice, e) && !f.mayBeRenamed()
+// getsOwnStep reports whether an entry gets separate steps after the advice: it has a remedy, and the advice
+// does not already do its work. A job that may have been renamed gets none, because a run would repeat earlier
+// work.
+func getsOwnStep(f *Facts, advice Command, entry health.Entry) bool {
+	return hasRemedy(f, entry) && !dealsWith(f, advice, entry) && !f.mayBeRenamed()
 }
 
 // dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it. It is
 // false for a command from the list, because the list ensures that its remedies do not overlap.
-func dealsWith(f *Facts, c Command, e health.Entry) bool {
+func dealsWith(f *Facts, suggested Command, entry health.Entry) bool {
 	switch {
-	case c.listed:
+	case suggested.listed:
 		return false
-	case c.effect == awaits:
-		return e.Open && e.Includes(f.Tick)
+	case suggested.effect == awaits:
+		return entry.Open && entry.Includes(f.Tick) // Open means that no later tick has completed
 	}
-	return c.effect == runs && e.Includes(c.tick)
+	return suggested.effect == runs && entry.Includes(suggested.tick)
 }
 
 // otherTicks returns a step that lists all unfinished work, if the operator asked about one tick and other
 // ticks have such work. Otherwise it returns nil.
 func otherTicks(f *Facts) []Step {
 	hasOtherTick := func(e health.Entry) bool { return e.Count > 1 || !e.Includes(f.Tick) }
-	if f.Latest || !f.hasHealth() || !slices.ContainsFunc(f.all.Entries, hasOtherTick) {
+	if f.Latest || !f.hasHealth() || !slices.ContainsFunc(f.allWork.Entries, hasOtherTick) {
 		return nil
 	}
 	return []Step{f.command("why").introduce("Other ticks have unfinished work. To list it:")}
@@ -154,12 +160,12 @@ func otherTicks(f *Facts) []Step {
 
 // listNotes describes the entries that have no step, names the skipped items, and says what the list omits.
 func listNotes(f *Facts, s story, steps []Step) (notes []string) {
-	for _, e := range f.shown.Entries {
-		if !described(f, s, steps[0].Command, e) {
-			notes = append(notes, sentence(e.Text()))
+	for _, entry := range f.shownWork.Entries {
+		if !alreadyDescribed(f, s, steps[0].Command, entry) {
+			notes = append(notes, sentence(entry.Text()))
 		}
-		for _, item := range e.Items {
-			if item.Tick.Equal(e.Last) { // the entry's other ticks skipped the same keys
+		for _, item := range entry.Items {
+			if item.Tick.Equal(entry.Last) { // the entry's other ticks skipped the same keys
 				notes = append(notes, "Skipped item "+f.words.SkippedItem(item)+".")
 			}
 		}
@@ -169,36 +175,38 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 		notes = append(notes, "Missed ticks are unknown: "+f.Health.MissedUnread.Error())
 	case f.Health.HistoryUnread != nil:
 		notes = append(notes, "Missed ticks are unknown: the lock item has no completed tick and may have been deleted, and the history could not be read.")
-	case f.shown.Uncopied:
+	case f.shownWork.Uncopied:
 		notes = append(notes, fmt.Sprintf("This list may be incomplete: the lock item keeps only the newest gap and ignored error, and the observer has made no copy, "+
 			"as if it were from an earlier release. To find earlier ones, run `%s`.", f.command("history").line))
-	case f.shown.Dropped:
+	case f.shownWork.Dropped:
 		notes = append(notes, fmt.Sprintf("This list is incomplete, because older entries exceeded a limit. Find their ticks with `%s`, and then run `%s` for each.",
 			f.command("history").line, f.command("why", "--at", "TIME").line))
-	case f.shown.Incomplete:
+	case f.shownWork.Incomplete:
 		notes = append(notes, "The job has more unfinished work than this list shows. Run this command again after you have done the steps.")
 	}
 	return notes
 }
 
-// described reports whether the main text or a step describes an entry.
-func described(f *Facts, s story, advice Command, e health.Entry) bool {
-	includesTick := e.Includes(f.Tick)
-	oneOpenTick := e.Open && e.Kind == health.KindMissed && e.Count == 1 && e.Earlier.Count == 0
+// alreadyDescribed reports whether the main text, another note or a step already describes an entry, so that the
+// entry needs no note of its own.
+func alreadyDescribed(f *Facts, s story, advice Command, entry health.Entry) bool {
+	includesTick := entry.Includes(f.Tick)
+	// The entry is a single missed tick, and no later tick has completed.
+	oneOpenTick := entry.Open && entry.Kind == health.KindMissed && entry.Count == 1 && entry.Earlier.Count == 0
 	switch {
-	case e.Kind == health.KindUnfinished: // see healthNotes and runNotes
+	case entry.Kind == health.KindUnfinished: // the job's current problem, which healthNotes and runNotes describe
 		return true
 	case includesTick && oneOpenTick: // the tick's finding explains why it is missed
 		return true
-	case includesTick && e.Kind == health.KindWorkLeft && s.says(workLeft):
+	case includesTick && entry.Kind == health.KindWorkLeft && s.says(workLeft):
 		return true
 	}
-	return getsOwnStep(f, advice, e)
+	return getsOwnStep(f, advice, entry)
 }
 
 // skippedItems returns the skipped items of the shown entries, oldest tick first.
 func skippedItems(f *Facts) (items []events.SkippedItem) {
-	for _, e := range f.shown.All() {
+	for _, e := range f.shownWork.All() {
 		items = append(items, e.Items...)
 	}
 	slices.SortStableFunc(items, func(a, b events.SkippedItem) int { return a.Tick.Compare(b.Tick) })
@@ -208,7 +216,7 @@ func skippedItems(f *Facts) (items []events.SkippedItem) {
 // notices returns the shown entries about ignored errors, followed by those about work left.
 func notices(f *Facts) (all []health.Notice) {
 	for _, kind := range []health.Kind{health.KindIgnoredError, health.KindWorkLeft} {
-		for _, e := range f.shown.All() {
+		for _, e := range f.shownWork.All() {
 			if e.Kind == kind {
 				all = append(all, e.Notice())
 			}
@@ -223,9 +231,9 @@ func missedTicks(f *Facts) []health.MissedTicks {
 	if f.Latest {
 		return f.Health.Missed
 	}
-	for _, m := range f.Health.Missed {
-		if f.Due && m.Includes(f.Tick) {
-			return []health.MissedTicks{m.Only(f.Tick)}
+	for _, missed := range f.Health.Missed {
+		if f.Due && missed.Includes(f.Tick) {
+			return []health.MissedTicks{missed.Only(f.Tick)}
 		}
 	}
 	return nil

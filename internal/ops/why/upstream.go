@@ -11,7 +11,7 @@ func upstreamNames(f *Facts) string { return strings.Join(f.Upstream(), " and ")
 // disabledFollower diagnoses a disabled job with After, which has no schedule to enable.
 func disabledFollower(f *Facts) *finding {
 	return &finding{
-		reason: Disabled, text: fmt.Sprintf("%s did not start after %s, because the job is disabled.", f.name(), upstreamNames(f)),
+		reason: Disabled, text: fmt.Sprintf("%s did not start after %s, because the job is disabled.", f.jobAndTick(), upstreamNames(f)),
 		next: f.runTick().introduce("Enable the job; under `solotick up`, remove it from --off, or correct the After setting if `up` has rejected it. To run it now:"),
 	}
 }
@@ -20,9 +20,9 @@ func disabledFollower(f *Facts) *finding {
 // such as a skipped upstream tick. It returns nil after a forced rerun of the tick, and if the gap is no
 // longer unfinished work.
 func completedOverGap(f *Facts) *finding {
-	run, found := f.completion()
+	run, hasCompleted := f.completedRun()
 	gap := f.State.Gap
-	if f.Spec.After == "" || !found || run.Forced {
+	if f.Spec.After == "" || !hasCompleted || run.Forced {
 		return nil
 	}
 	if gap == nil || gap.From.IsZero() {
@@ -35,49 +35,50 @@ func completedOverGap(f *Facts) *finding {
 	if endsBeforeInterval || startsAfterTick {
 		return nil
 	}
-	if len(f.all.Of(gap.To).Entries) == 0 { // an operator has closed the gap
+	if len(f.allWork.Of(gap.To).Entries) == 0 { // an operator has closed the gap
 		return nil
 	}
-	withinInterval := !gap.To.After(f.Tick) && gap.From.Sub(run.Since) > -time.Second
-	interval := f.words.Interval("the time from ", gap.From, gap.To)
+	endsWithinInterval := !gap.To.After(f.Tick)
+	startsWithinInterval := gap.From.Sub(run.Since) > -time.Second
+	gapText := f.words.Interval("the time from ", gap.From, gap.To)
 	rerun := f.forceTick()
 	rerun.tick = gap.To // it does the work of the gap's entry
 	return &finding{
-		reason: Gap, text: fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.name(), f.words.Time(run.At), interval),
+		reason: Gap, text: fmt.Sprintf("%s was completed at %s, but %s is a gap, so its input may have been incomplete.", f.jobAndTick(), f.words.Time(run.At), gapText),
 		next:          rerun.introduce(fmt.Sprintf("Rerun that period of %s first. Then run this tick again:", upstreamNames(f))),
-		irreplaceable: withinInterval, // otherwise the gap also includes other ticks
+		irreplaceable: endsWithinInterval && startsWithinInterval, // otherwise the gap also includes other ticks
 	}
 }
 
-// waiting diagnoses a tick that a job with After has not started. The cause is an invalid setting, an upstream
-// job that has not completed the tick, or an observer that has not started it. It returns nil for other jobs,
-// for a superseded tick, and if the job has run but no tick is known.
-func waiting(f *Facts) *finding {
+// waitsForUpstream diagnoses a tick that a job with After has not started. The cause is an invalid setting, an
+// upstream job that has not completed the tick, or an observer that has not started it. It returns nil for
+// other jobs, for a superseded tick, and if the job has run but no tick is known.
+func waitsForUpstream(f *Facts) *finding {
 	ranWithoutTick := f.Tick.IsZero() && f.State.Prev != nil
 	if f.Spec.After == "" || f.superseded() || ranWithoutTick {
 		return nil
 	}
 	upstream := f.Health.Waiting
 	switch {
-	case f.Problem != "":
+	case f.Problem != "": // a setting is invalid
 		next := f.command("status").introduce("After you correct the setting, check the job:")
 		if f.discovered() {
 			next = f.inspect().introduce("After you correct the setting, check the function:")
 		}
-		return &finding{reason: Blocked, text: fmt.Sprintf("%s does not start: %s.", f.name(), f.Problem), next: next}
-	case upstream != nil:
+		return &finding{reason: Blocked, text: fmt.Sprintf("%s does not start: %s.", f.jobAndTick(), f.Problem), next: next}
+	case upstream != nil: // an upstream job has not completed the tick
 		return &finding{
-			reason: Waiting, text: fmt.Sprintf("%s %s.", f.name(), upstream.Text),
+			reason: Waiting, text: fmt.Sprintf("%s %s.", f.jobAndTick(), upstream.Text),
 			next: Command{line: f.FormatCommand("why", upstream.For[0])}.introduce("The job starts by itself afterward. To diagnose the upstream job:"),
 		}
-	case f.Health.Cause != "":
+	case f.Health.Cause != "": // the job is overdue, although it waits for no upstream job
 		return &finding{
-			reason: Overdue, text: fmt.Sprintf("%s is overdue: %s.", f.name(), f.Health.Cause),
+			reason: Overdue, text: fmt.Sprintf("%s is overdue: %s.", f.jobAndTick(), f.Health.Cause),
 			next: f.command("check").introduce("Check the observer:"),
 		}
 	}
 	return &finding{
-		reason: Waiting, text: fmt.Sprintf("%s has not started: the observer starts the job after %s completes a new tick.", f.name(), upstreamNames(f)),
+		reason: Waiting, text: fmt.Sprintf("%s has not started: the observer starts the job after %s completes a new tick.", f.jobAndTick(), upstreamNames(f)),
 		next: f.watch().introduce("Wait, or watch the job:"),
 	}
 }
