@@ -53,4 +53,23 @@
 // If [NewMonitoring] gets no Observer, a job's overdue alarm reads the job's logs. It fires if no run
 // completes for the longest time between two ticks, plus the grace period. CloudWatch evaluates at
 // most seven days, so a job whose ticks can be over six days apart gets no such alarm.
+//
+// # Long jobs with separate constructs
+//
+// If you do not use [NewDeployment], set a long job's Bus, and pass the job to [NewObserver] and
+// [NewManifest].
+//
+// # Imported resources
+//
+// A project stack cannot change the policy of a resource that you import.
+//
+//   - For an imported topic or KMS key, allow cloudwatch.amazonaws.com to use sns:Publish,
+//     kms:Decrypt and kms:GenerateDataKey*. The key alias/aws/sns does not work.
+//   - To use an event bus in another account, import the bus by ARN, and allow your account in the
+//     bus's policy. The bus must be in your Region.
+//
+// # Dashboard metrics
+//
+// With per-job alarms, the dashboard has 16 metrics per job, or 17 per long job. CloudWatch's free
+// tier includes three dashboards of up to 50 metrics each.
 package cdk

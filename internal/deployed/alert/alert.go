@@ -1,9 +1,3 @@
-// Package alert notifies an SNS topic when a job's health changes. It keeps the last reported
-// state of each job in the lock table, so it needs no per-job AWS resources.
-//
-// A change is stored after it is published. A crash can repeat a message but does not lose it.
-//
-// An incident keeps the function tag that it was opened with, so all its events take the same route.
 package alert
 
 import (

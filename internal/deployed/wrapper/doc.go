@@ -10,8 +10,9 @@
 // resumed tick. Package adopt has the rules for invalid settings and for outcomes.
 //
 // If SOLOTICK_SPEC names a job, every event is a run of that job. The event's tick field is set
-// to the run's tick, and the caller receives a [singleton.Result] with a response field. An error
-// keeps the runtime's type and stack, but has the run's message.
+// to the run's tick, and the caller receives a [singleton.Result] as JSON. Its response field has
+// the handler's return value, up to 100 KB. An error keeps the runtime's type and stack, but has
+// the run's message.
 //
 // # Guarantees
 //

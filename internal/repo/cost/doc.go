@@ -19,4 +19,20 @@
 //
 // An alert costs one event and about four writes. The lock table's alarm uses an additional metric,
 // which CloudWatch bills only for hours with failures.
+//
+// # Speed of a large scan
+//
+// The scan estimate in docs/long-jobs.md assumes 99 items and 100 ms per page, 256 MB of memory,
+// the default timeout and one second between invocations. It also assumes a 2 KB lock item, no
+// indexes and no throttling.
+//
+// DynamoDB's default quotas limit the speed of that scan:
+//
+//   - A table allows 40,000 write units per second, which is enough for 20 partitions.
+//   - A new on-demand table allows only 4,000 write units per second, until you raise its warm
+//     throughput.
+//
+// A job that updates the items that it scans is slower. Its writes all go to the DynamoDB storage
+// partition that it is reading, which allows only 1,000 write units per second. The estimated scan
+// would take twice as long.
 package cost

@@ -1,0 +1,17 @@
+// Package health decides what state a job is in. It performs no I/O.
+//
+// A [Job] describes a job, wherever it is deployed. [Assess] combines that description with the
+// job's stored items and the time. Alerts, `solotick status`, `solotick why` and the web UI all
+// report its result, so they cannot disagree.
+//
+// Package phase has the rules for a single lock, and package overdue has the rules for missed
+// ticks.
+//
+// # Ticks that never become overdue
+//
+// In addition to paused ticks, two kinds of tick never become overdue:
+//
+//   - A tick that was due during the grace period of the last completed tick. The completed tick's
+//     run may still have held the lock then.
+//   - A tick that was due before the observer first saw the schedule.
+package health
