@@ -65,11 +65,12 @@ func (o *Observer) reportFailures(ctx context.Context, c *check, failures []stri
 	if len(followUp.polled) == 0 {
 		return nil
 	}
-	known, err := o.Alerts.Load(ctx)
+	known, err := o.Alerts.Load(ctx) // the first report may have changed the records
 	if err != nil {
 		return err
 	}
 	followUp.known = known
 	_, err = o.Alerts.report(ctx, o, followUp)
+	c.incidents = followUp.incidents
 	return err
 }

@@ -80,6 +80,9 @@ func (o *Observer) wake(ctx context.Context, event events.Detail) error {
 // resume invokes a long job again if a failed run or a lost event left its tick unfinished. It also
 // starts a tick that was not delivered. It does nothing for a paused job, or for a job that [Jobs.Long]
 // omits.
+//
+// The reconciler reads the lock again, because it decides from the whole item, and the item may have
+// changed while the check read the other jobs.
 func (o *Observer) resume(ctx context.Context, c *check, p polledJob) error {
 	if p.Paused || p.job.Spec.FinishWithin == 0 {
 		return nil

@@ -51,6 +51,10 @@ type check struct {
 	lost   map[string]lostJob      // by lock name
 	polled []polledJob
 	long   func() (map[string]catalog.Job, error) // calls [Jobs.Long] at most once
+
+	// incidents holds the incidents after [router.queue], by lock name. It is nil if the check has not
+	// read them, or if a read or write failed.
+	incidents map[string]alert.Incident
 }
 
 // checkJobs handles an event from the observer's schedule. The list argument is the event's list of
@@ -77,15 +81,16 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	case !in.Full():
 		// Only log an error. The next check comes as soon as Lambda's retry would, and the full check
 		// reports errors that persist.
-		if err := o.pollUnfinished(ctx, in); err != nil {
+		c, err := o.pollUnfinished(ctx, in)
+		if err != nil {
 			o.Logger.LogAttrs(ctx, slog.LevelWarn, "unfinished ticks not checked", slog.String("error", err.Error()))
 			o.probeTable(ctx)
 		}
-		_ = o.Alerts.router().flush(ctx) // flush logs its errors
+		_ = o.Alerts.router().flush(ctx, c) // flush logs its errors
 		return nil
 	}
-	pollErr := o.poll(ctx, in)
-	flushErr := o.Alerts.router().flush(ctx)
+	c, pollErr := o.poll(ctx, in)
+	flushErr := o.Alerts.router().flush(ctx, c)
 	if err := errors.Join(pollErr, flushErr); err != nil {
 		o.probeTable(ctx)
 		return fmt.Errorf("observer: %w", err)
@@ -97,10 +102,12 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 // input.
 func (o *Observer) Check(ctx context.Context, full bool) error {
 	if full {
-		return o.poll(ctx, overdue.Input{})
+		_, err := o.poll(ctx, overdue.Input{})
+		return err
 	}
 	betweenFullChecks := time.Time{}.Add(overdue.WorkEvery) // a time for which [overdue.Input.Full] is false
-	return o.pollUnfinished(ctx, overdue.Input{Time: betweenFullChecks.Format(time.RFC3339)})
+	_, err := o.pollUnfinished(ctx, overdue.Input{Time: betweenFullChecks.Format(time.RFC3339)})
+	return err
 }
 
 // polledJob is the result of checking a job. If err is set, the result is incomplete.
@@ -130,8 +137,8 @@ func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, er
 
 // poll makes a full check: it reads all jobs, and then resumes unfinished ticks and sends alerts. Each
 // part runs even if another part fails. It logs the summary only if every part succeeded and discovery
-// keeps up, because a missing summary raises an alarm.
-func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
+// keeps up, because a missing summary raises an alarm. The check is valid even after an error.
+func (o *Observer) poll(ctx context.Context, in overdue.Input) (*check, error) {
 	c, listErr := o.startCheck(ctx, in)
 	known, loadErr := o.Alerts.Load(ctx)
 	c.full = true
@@ -152,7 +159,7 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 		summary := append([]slog.Attr{slog.Int("jobs", len(c.polled))}, counts...)
 		o.Logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", summary...)
 	}
-	return err
+	return c, err
 }
 
 // addMissing handles the known jobs that are neither listed nor lost. If discovery may have missed such
@@ -198,7 +205,7 @@ func addUpstream(polled []polledJob) {
 // pollUnfinished reads the lock of each long job. It resumes and alerts like [Observer.poll], but only
 // for the jobs that have an unfinished tick or could not be read. It also starts an idle job with After
 // if its upstream jobs have completed a tick. It logs no summary.
-func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
+func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) (*check, error) {
 	c, listErr := o.startCheck(ctx, in)
 	long := slices.DeleteFunc(slices.Clone(c.Jobs), func(j catalog.Job) bool { return j.Spec.FinishWithin == 0 })
 	errs := make([]error, len(long))
@@ -219,7 +226,7 @@ func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
 		_, err := o.act(ctx, c)
 		errs = append(errs, err, loadErr)
 	}
-	return errors.Join(append(errs, listErr)...)
+	return c, errors.Join(append(errs, listErr)...)
 }
 
 // act resumes the jobs' unfinished ticks and concurrently sends alerts. It then alerts about the jobs

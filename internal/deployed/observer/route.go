@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -84,7 +85,7 @@ func (r *router) origin(ctx context.Context) alert.Origin {
 // follow, and because the next check opens or resolves the incidents that this check missed.
 //
 // It returns new records, which the caller must store, for the open incidents that have none but
-// still apply; see [check.abandoned]. A nil router does nothing.
+// still apply; see [check.abandoned]. It also sets c.incidents. A nil router does nothing.
 func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (reopened []alert.Record) {
 	if r == nil {
 		return nil
@@ -100,16 +101,26 @@ func (r *router) queue(ctx context.Context, c *check, updates []alert.Update) (r
 		_, changed := origin.Apply(incidents[u.After.Job.Name], u)
 		return !changed
 	})
+	var mu sync.Mutex
+	updated := map[string]alert.Incident{}
+	maps.Copy(updated, incidents)
 	errs := writeEach(ctx, updates, func(u alert.Update) error {
 		lock := u.After.Job.Name
 		u.Function = c.functionOf(u.After)
-		apply := func(in alert.Incident) (alert.Incident, bool) { return origin.Apply(in, u) }
-		return r.incidents.Change(ctx, lock, incidents[lock], apply)
+		return r.incidents.Change(ctx, lock, incidents[lock], func(stored alert.Incident) (alert.Incident, bool) {
+			next, changed := origin.Apply(stored, u)
+			mu.Lock()
+			defer mu.Unlock()
+			updated[lock] = next
+			return next, changed
+		})
 	})
 	errs = append(errs, loadErr)
 	if err := cmp.Or(errs...); err != nil {
 		r.logger.LogAttrs(ctx, slog.LevelWarn, "alert events not queued", slog.String("error", err.Error()))
+		return reopened
 	}
+	c.incidents = updated
 	return reopened
 }
 
@@ -155,7 +166,10 @@ func (c *check) functionOf(r alert.Record) string {
 // returns only the error of an event that has waited for [stuckAfter]. Even that error is dropped if
 // the observer has never published an event; see [publishedMark]. A nil router does nothing, and so
 // does a call while another check is publishing.
-func (r *router) flush(ctx context.Context) error {
+//
+// The check's incidents only decide whether there is work, so they may be out of date. If another check
+// has queued an event since, that check or the next one publishes it.
+func (r *router) flush(ctx context.Context, c *check) error {
 	if r == nil {
 		return nil
 	}
@@ -163,8 +177,12 @@ func (r *router) flush(ctx context.Context) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		f.limit = min(f.limit, time.Until(deadline)/2)
 	}
-	pending, err := r.pending(ctx)
-	if len(pending) > 0 { // take the turn only if there is work
+	var err error
+	incidents := c.incidents
+	if incidents == nil {
+		incidents, err = r.incidents.Load(ctx)
+	}
+	if len(pendingIncidents(incidents)) > 0 { // take the turn only if there is work
 		err = r.incidents.Exclusively(ctx, f.handleAll)
 	}
 	if err != nil {
@@ -176,9 +194,8 @@ func (r *router) flush(ctx context.Context) error {
 	return f.stuck
 }
 
-// pending returns the incidents that have due events, oldest first, and then the idle incidents.
-func (r *router) pending(ctx context.Context) ([]alert.Incident, error) {
-	incidents, err := r.incidents.Load(ctx)
+// pendingIncidents returns the incidents that have due events, oldest first, and then the idle incidents.
+func pendingIncidents(incidents map[string]alert.Incident) []alert.Incident {
 	var due, idle []alert.Incident
 	for _, incident := range incidents {
 		now := time.Now()
@@ -189,7 +206,7 @@ func (r *router) pending(ctx context.Context) ([]alert.Incident, error) {
 		}
 	}
 	slices.SortFunc(due, func(a, b alert.Incident) int { return a.Unsent[0].At.Compare(b.Unsent[0].At) })
-	return append(due, idle...), err
+	return append(due, idle...)
 }
 
 // flush is the state of one call of [router.flush].
@@ -204,7 +221,8 @@ type flush struct {
 // handleAll handles the pending incidents, sets f.stuck and returns the first error. It reads the
 // incidents again, because another check may have published some before this check got its turn.
 func (f *flush) handleAll(ctx context.Context) error {
-	pending, loadErr := f.pending(ctx)
+	incidents, loadErr := f.incidents.Load(ctx)
+	pending := pendingIncidents(incidents)
 	errs := wait.Each(pending, concurrentChecks, func(i int, incident alert.Incident) error { return f.handle(ctx, i, incident) })
 	for i, incident := range pending {
 		if len(incident.Unsent) > 0 && time.Since(incident.Unsent[0].At) > stuckAfter {
