@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
@@ -65,13 +67,12 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 	name := event.About().Job
 	ended, _ := event.(events.RunEnded)
 	tickCompleted := ended.Outcome == string(singleton.Completed) && ended.Partition == nil
-	if !d.continues || tickCompleted {
+	if !d.continues || tickCompleted || !isNamedAfterFunction(name) {
 		return catalog.Job{}, false, nil
 	}
 	// An unreadable lock counts as having no unfinished tick. The next poll reports it, and continues its job.
 	lock, _ := control.New(d.app.Locks).Look(ctx, name)
-	namedAfterFunction := strings.Contains(name, ":function:")
-	if lock.Chain == nil || !namedAfterFunction {
+	if lock.Chain == nil {
 		return catalog.Job{}, false, nil
 	}
 	stored, err := d.load(ctx) // another instance may have found the job
@@ -82,6 +83,13 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 		return j, true, nil
 	}
 	return d.searchFor(ctx, name, stored)
+}
+
+// isNamedAfterFunction reports whether a lock's name starts with the ARN of a Lambda function.
+func isNamedAfterFunction(lock string) bool {
+	parsed, err := arn.Parse(lock)
+	resourceType, _, _ := strings.Cut(parsed.Resource, ":")
+	return err == nil && parsed.Service == "lambda" && resourceType == "function"
 }
 
 // searchFor stores the new long jobs, and returns the job of the named lock. It finds nothing if
