@@ -58,7 +58,7 @@ func (r *Runner) Receive(ctx context.Context, payload []byte, initTime time.Dura
 	d.Event, d.Payload = r.Config.Receive(payload)
 	if r.Invalid != nil && d.Guarantee != trigger.OncePerTick && !r.Config.Native() && !r.Config.Lists(payload) {
 		r.Logger.LogAttrs(ctx, slog.LevelError, "invalid solotick settings; the event runs without the lock",
-			slog.String("request_id", invocation(ctx).AwsRequestID), slog.String("error", withoutValues(r.Invalid, r.Variables).Error()))
+			slog.String("request_id", invocation(ctx).AwsRequestID), slog.String("error", withoutValues(r.Invalid).Error()))
 		d.Guarantee = trigger.Unlocked
 	}
 	return d
@@ -95,7 +95,7 @@ func (r *Runner) Run(ctx context.Context, d Delivery, work singleton.Work, optio
 // spec returns the settings for a delivery's run, or the reason that it cannot run.
 func (r *Runner) spec(ctx context.Context, name string, d Delivery) (job.Spec, error) {
 	if r.Invalid != nil {
-		return job.Spec{}, withoutValues(r.Invalid, r.Variables)
+		return job.Spec{}, withoutValues(r.Invalid)
 	}
 	deadline, ok := ctx.Deadline()
 	if !ok || invocation(ctx).InvokedFunctionArn == "" {

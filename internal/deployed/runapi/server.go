@@ -19,6 +19,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/deployed/redact"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -328,7 +329,8 @@ func (c *Config) SetFence(value string) error {
 			continue
 		}
 		if !slices.Contains(strings.Fields(unfenceable), name) {
-			return fmt.Errorf("unknown fence exemption %q: must be one of %s", name, strings.Join(strings.Fields(unfenceable), ", "))
+			problem := fmt.Errorf("must be one of %s", strings.Join(strings.Fields(unfenceable), ", "))
+			return &redact.ValueError{Subject: "unknown fence exemption", Value: fmt.Sprintf(" %q", name), Problem: problem}
 		}
 		c.Unfenced = append(c.Unfenced, name)
 	}

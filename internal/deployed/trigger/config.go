@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/deployed/coldstart"
+	"github.com/solotick/solotick/internal/deployed/redact"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -114,14 +116,29 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 		return c, fmt.Errorf("%s and %s cannot be used if %s has a name: remove the name to keep the function's own triggers", InputsVariable, NameVariable, describe.Spec)
 	}
 	if c.Name != "" {
-		if err := (job.Spec{Name: c.Name}).Validate(); err != nil {
-			return c, fmt.Errorf("invalid %s: %w", NameVariable, err)
+		if err := checkLockName(c.Name); err != nil {
+			return c, err
 		}
 	}
 	if c.garbled != "" {
-		return c, fmt.Errorf(`invalid %s %q: must be a JSON array of inputs, such as [{"report": "daily"}]`, InputsVariable, inputs)
+		return c, redact.Invalid(InputsVariable, inputs, errors.New(`must be a JSON array of inputs, such as [{"report": "daily"}]`))
 	}
 	return c, nil
+}
+
+// checkLockName returns an error unless the value of [NameVariable] is a valid job name.
+func checkLockName(name string) error {
+	err := job.Spec{Name: name}.Validate()
+	if err == nil {
+		return nil
+	}
+	// Validate starts its error with the name. If it does not, the name may be anywhere, so omit the text.
+	quotedJob := "job " + cut.Quote(name, 80)
+	problem, found := strings.CutPrefix(err.Error(), quotedJob+": ")
+	if !found {
+		problem = "must be a valid job name"
+	}
+	return &redact.ValueError{Subject: "invalid " + NameVariable, Value: ": " + quotedJob, Problem: errors.New(problem)}
 }
 
 func (c Config) validateSettings() error {
@@ -151,7 +168,7 @@ func (c Config) validateSettings() error {
 func (c *Config) readPartitioning(getenv func(string) string) error {
 	for _, name := range []string{describe.Final, PartitionedVariable} {
 		if value := getenv(name); value != "" && value != "true" && value != "false" {
-			return fmt.Errorf("invalid %s %q: must be true or false", name, value)
+			return redact.Invalid(name, value, errors.New("must be true or false"))
 		}
 	}
 	n := c.Settings.Partitions

@@ -2,10 +2,12 @@ package wrapper
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strconv"
 
 	"github.com/solotick/solotick/internal/deployed/adopt"
+	"github.com/solotick/solotick/internal/deployed/redact"
 	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/describe"
@@ -42,24 +44,25 @@ func Check(configured map[string]string) (errs []error, warnings []string) {
 // parseSettings reads the wrapper's variables and reports all invalid values.
 func parseSettings(variables map[string]string, onLambda bool) (s settings, errs []error) {
 	getenv := func(name string) string { return variables[name] }
-	addError := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	var err error
 	s.config, err = trigger.Load(getenv)
 	if err != nil {
 		errs = append(errs, err)
 	}
 	if err == nil && s.config.Named() && s.config.Settings.FinishWithin > 0 && getenv(describe.Continuations) != "true" {
-		addError("invalid %s: %w", describe.Spec, trigger.ErrNoContinuations)
+		errs = append(errs, fmt.Errorf("invalid %s: %w", describe.Spec, trigger.ErrNoContinuations))
 	}
 	fence := getenv(runapi.FenceVariable)
 	if err := s.api.SetFence(fence); err != nil {
-		addError("invalid %s %q: %w; set it to %s", runapi.FenceVariable, fence, err, runapi.FenceWant)
+		problem := fmt.Errorf("%w; set it to %s", err, runapi.FenceWant)
+		errs = append(errs, redact.Invalid(runapi.FenceVariable, fence, problem))
 	} else if err := s.api.CheckEndpoints(getenv); err != nil {
 		errs = append(errs, err)
 	}
 	if n := getenv(concurrency); n != "" {
 		if limit, err := strconv.Atoi(n); err != nil || limit > 1 {
-			addError("invalid %s %q: must be 1, because the wrapper supports only one invocation at a time in each environment", concurrency, n)
+			problem := errors.New("must be 1, because the wrapper supports only one invocation at a time in each environment")
+			errs = append(errs, redact.Invalid(concurrency, n, problem))
 		}
 	}
 	var others []error
