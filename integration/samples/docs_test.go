@@ -1,6 +1,4 @@
-// These tests run the Go job samples of the documentation against failures and likely edits. Each
-// sample is copied into the file that tests it.
-package samples_test
+package samples
 
 import (
 	"go/ast"
@@ -33,7 +31,7 @@ var (
 func TestEveryJobSampleIsTested(t *testing.T) {
 	// solotick.DynamoDB returns the real process's client, which a simulated process cannot use.
 	copies := strings.ReplaceAll(read(t, "*_test.go"), "processClient(ctx)", "solotick.DynamoDB()")
-	sources := strings.Split(read(t, "../../examples/go/*.go"), "//go:build ignore\n")[1:]
+	var sources []string
 	for _, block := range goBlock.FindAllStringSubmatch(read(t, "../../README.md")+read(t, "../../docs/*.md"), -1) {
 		sources = append(sources, "package sample\n"+block[1])
 	}
@@ -57,8 +55,8 @@ func TestEveryJobSampleIsTested(t *testing.T) {
 			}
 		}
 	}
-	if found < 4 {
-		t.Errorf("found %d job samples, want at least 4", found)
+	if found < 2 {
+		t.Errorf("found %d job samples in the pages, want at least 2", found)
 	}
 }
 

@@ -1,4 +1,4 @@
-package samples_test
+package samples
 
 import (
 	"context"
@@ -14,42 +14,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
-
-type mailer interface {
-	Due(ctx context.Context, since, until time.Time, after string) (invoices []string, more bool, err error)
-	Send(ctx context.Context, invoice, idempotencyKey string) (status int, err error)
-	CountSent(ctx context.Context, since, until time.Time) (int, error)
-	Report(ctx context.Context, tick time.Time, sent int) error
-}
-
-func remind(ctx context.Context, run *solotick.Run, mail mailer) error {
-	err := solotick.Items(ctx, run, solotick.Loop[string]{
-		List: func(ctx context.Context, after string) ([]string, bool, error) {
-			return mail.Due(ctx, run.Since, run.Tick, after)
-		},
-		Key: func(invoice string) string { return invoice },
-		Handle: func(ctx context.Context, invoice, idempotencyKey string) error {
-			switch status, err := mail.Send(ctx, invoice, idempotencyKey); {
-			case status == 422:
-				return solotick.Skip(errors.New("invalid address")) // Skip(nil) is nil
-			case status == 429:
-				return solotick.RetryAfter(time.Minute)
-			case err == nil && status/100 != 2: // net/http returns no error for a status
-				return fmt.Errorf("status %d", status)
-			default:
-				return err
-			}
-		},
-	})
-	if err != nil {
-		return err
-	}
-	sent, err := mail.CountSent(ctx, run.Since, run.Tick) // a counter in Handle would miss earlier runs
-	if err != nil {
-		return err
-	}
-	return mail.Report(ctx, run.Tick, sent)
-}
 
 // mailAPI is a mail service that honors idempotency keys.
 type mailAPI struct {

@@ -1,6 +1,6 @@
 //go:build postgres
 
-package samples_test
+package samples
 
 import (
 	"context"
@@ -20,24 +20,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
-
-func charge(ctx context.Context, run *solotick.Run, db *sql.DB) error {
-	err := solotick.SQLPages(ctx, run, db, func(ctx context.Context, tx *sql.Tx, after int64) (last int64, more bool, err error) {
-		// Take the cursor from the rows that were read, because the INSERT can omit rows.
-		err = tx.QueryRowContext(ctx, `WITH page AS (
-			SELECT id, amount FROM usage WHERE id > $1 AND due > $2 AND due <= $3 AND id % $4 = $5 ORDER BY id LIMIT 500
-		), charged AS (
-			INSERT INTO charges (usage_id, amount) SELECT id, amount FROM page ON CONFLICT (usage_id) DO NOTHING
-		) SELECT coalesce(max(id), 0), count(*) > 0 FROM page`,
-			after, run.Since, run.Tick, run.Partitions, run.Partition).Scan(&last, &more)
-		return last, more, err
-	})
-	if err != nil {
-		return err
-	}
-	_, err = db.ExecContext(ctx, "REFRESH MATERIALIZED VIEW revenue") // sums the stored charges
-	return err
-}
 
 const usageRows = 1100
 

@@ -1,6 +1,6 @@
 //go:build postgres
 
-package samples_test
+package samples
 
 import (
 	"context"

@@ -65,8 +65,6 @@ func TestExamplesCompile(t *testing.T) {
 		}
 		programs = append(programs, found...)
 	}
-	// A build constraint keeps these examples out of the module's API.
-	programs = append(programs, strings.Split(readAll(t, "examples/go/*.go"), "//go:build ignore\n")[1:]...)
 	dir := t.TempDir()
 	replace := map[string]string{}
 	for i, code := range programs {

@@ -1,5 +1,3 @@
-//go:build ignore
-
 // Stages a supplier's prices, and then publishes them as the tick's price list in one transaction.
 //
 //	CREATE TABLE staged_prices (tick timestamptz, part int, product text, cents bigint, PRIMARY KEY (tick, part, product));
@@ -7,7 +5,7 @@
 //
 // With Partitions, pass importPrices to solotick.StartWithFinal as both handlers.
 
-package example
+package samples
 
 import (
 	"context"

@@ -1,9 +1,7 @@
-//go:build ignore
-
 // Sends a reminder for each invoice that is due, and then reports the total. A crash repeats at most
 // one reminder, with the same idempotency key.
 
-package example
+package samples
 
 import (
 	"context"

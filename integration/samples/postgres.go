@@ -1,9 +1,7 @@
-//go:build ignore
-
 // Charges the usage of the run's interval in PostgreSQL. Each page commits exactly once. ON CONFLICT
 // also makes a forced rerun safe, which processes every page again.
 
-package example
+package samples
 
 import (
 	"context"

@@ -1,9 +1,7 @@
-//go:build ignore
-
 // Reminds the users who opted in. Each partition scans one segment of the table, so the job's spec can
 // set Partitions. A crash repeats at most one reminder, with the same idempotency key.
 
-package example
+package samples
 
 import (
 	"context"
