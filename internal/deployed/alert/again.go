@@ -8,8 +8,11 @@ import (
 // failsAgain reports whether a failing or overdue job has a new problem after an operator's skip, pause,
 // resume or cursor edit. The operator considers the reported problem solved, so the new one needs its own
 // alert. It is false if the onset of the reported problem is not stored.
+//
+// For example, a failure at 10:00 was reported, an operator resumed the job at 10:30, and a run failed at 11:00.
 func (r Record) failsAgain(o Observation, now time.Time) bool {
-	if r.Cause == 0 || (r.State != Failing && r.State != Overdue) {
+	onsetUnknown := r.Cause == 0
+	if onsetUnknown || (r.State != Failing && r.State != Overdue) {
 		return false
 	}
 	onset, tick := o.Onset(now) // of the current problem
@@ -25,6 +28,8 @@ func (r Record) failsAgain(o Observation, now time.Time) bool {
 
 // failsAfterSkip reports whether the reported problem's tick is in the lock item's gap, and the current
 // problem's tick is after that gap. The gap shows a skip even if the skip's event was lost.
+//
+// The gap excludes From and includes To. The result is false without a gap, or if the gap has no start.
 func (r Record) failsAfterSkip(o Observation, currentTick time.Time) bool {
 	if gap := o.Lock.Gap; gap != nil && !gap.From.IsZero() {
 		reported := time.UnixMilli(r.CauseTick)

@@ -158,7 +158,8 @@ func (r Record) Next(o Observation, now time.Time) Record {
 	if next.subject == closed { // any other news follows at the next check
 		return next
 	}
-	// Each step compares next with r, the last reported record.
+	// Add the news that r, the last reported record, does not cover. The order matters: a notice can cancel
+	// a recovery, and missed ticks or dates wait for a later check if an earlier step has found news.
 	next = next.withNotices(o, r, now)
 	next = next.withMissed(o, r.State, now)
 	next = next.withItems(o, r.State, now)

@@ -50,11 +50,11 @@ type Event struct {
 // Home returns an ARN in the observer's account and Region, or the zero ARN for a local topic. It prefers the
 // observer's own ARN, because the topic may belong to another account.
 func (t Topic) Home(ctx context.Context) arn.ARN {
-	var own string
+	var ownARN string // empty outside Lambda
 	if invocation, _ := lambdacontext.FromContext(ctx); invocation != nil {
-		own = invocation.InvokedFunctionArn
+		ownARN = invocation.InvokedFunctionArn
 	}
-	home, _ := arn.Parse(cmp.Or(own, t.ARN)) // zero for a local topic
+	home, _ := arn.Parse(cmp.Or(ownARN, t.ARN)) // zero for a local topic
 	return home
 }
 
@@ -65,7 +65,8 @@ type Origin struct {
 	Scope string // as in [Store]
 }
 
-// event returns the event for a record's alert, without the tag.
+// event returns the event for a record's alert, without the tag. Its Summary is "HEADLINE: REASON". The headline
+// is shortened to a quarter of maxSummary, and the reason to the rest.
 func (o Origin) event(r Record, action, function string, at time.Time) Event {
 	_, reason := r.Change()
 	lockHash := sha256.Sum256([]byte(o.Scope + "\n" + r.Job.Name)) // a lock's name can exceed a pager's limit
@@ -104,6 +105,8 @@ func inJSONString(r rune) rune {
 
 // plainText makes text safe for an input transformer, which does not escape values. It removes all
 // quotes, and replaces angle brackets, which mark the transformer's variables.
+//
+// For example, `item "a" is <nil>` becomes `item a is (nil)`.
 func plainText(text string) string {
 	text = strings.ReplaceAll(text, `\"`, `"`) // otherwise the backslash would become a slash
 	text = strings.Map(inJSONString, text)

@@ -68,23 +68,24 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	case u.Alerts:
 		id = u.changeID()
 	case !in.Open && u.hasProblem():
-		// The trigger is missing, so queue it below.
+		// The job has a problem but no incident, so queue the missing trigger below.
 	case in.Open && record.State == Healthy:
-		// The resolve is missing, so queue it below.
+		// The job is healthy but its incident is open, so queue the missing resolve below.
 		record = in.advancedRecord(u)
 		if record.State != Healthy { // the job has not recovered from the problem that opened the incident
 			return in, false
 		}
 	default: // the incident agrees with the job's health
 		// The alert is no longer pending, so the same change may be queued again in the future.
-		changed := in.Last != ""
+		hadPendingAlert := in.Last != ""
 		in.Last = ""
-		return in, changed
+		return in, hadPendingAlert
 	}
 	in.Changed = u.At.UnixMilli()
 	in.Function = cmp.Or(u.Function, in.Function)
 	in.Record.Job = record.Job
-	if id != "" && id == in.Last { // an earlier check has queued this alert
+	alreadyQueued := id != "" && id == in.Last // by an earlier check that found the same alert
+	if alreadyQueued {
 		return in, true
 	}
 	in.Last = id
@@ -110,8 +111,9 @@ func (in Incident) advancedRecord(u Update) Record {
 	return in.Record.nextState(u.Observation, u.At)
 }
 
-// action returns Trigger for an alert about a problem, Resolve for an alert that ends the incident, and
-// Notice for any other alert.
+// action returns Trigger for an alert about a problem, and Resolve for a recovery, a closure, or the removal of a
+// job with an open incident. It returns Notice for any other alert, such as skipped items of a job that is still
+// failing.
 func (in Incident) action(r Record) string {
 	subject := r.alertSubject()
 	onlyNews := subject != r.State // such as skipped items
@@ -176,15 +178,17 @@ func (r Record) frozenText() string {
 	return "{" + storedFields + " " + unexportedFields + "}"
 }
 
-// enqueue adds an event. A trigger replaces the unsent triggers and resolves, so that a backlog
-// cannot delay a current problem. A resolve replaces an unsent resolve. If the list is full, the
-// oldest notice is dropped.
-func enqueue(unsent []Event, e Event) []Event {
+// enqueue returns a copy of unsent with the event at the end. A trigger replaces the unsent triggers and resolves,
+// so that a backlog cannot delay a current problem. A resolve replaces an unsent resolve, and a notice replaces
+// nothing. If the list then exceeds maxUnsent, the oldest notice is dropped.
+//
+// For example, adding a trigger to [trigger, notice, resolve] gives [notice, new trigger].
+func enqueue(unsent []Event, added Event) []Event {
 	replaced := func(old Event) bool {
-		return old.Action != Notice && (e.Action == Trigger || e.Action == old.Action)
+		return old.Action != Notice && (added.Action == Trigger || added.Action == old.Action)
 	}
 	unsent = slices.DeleteFunc(slices.Clone(unsent), replaced)
-	unsent = append(unsent, e)
+	unsent = append(unsent, added)
 	if len(unsent) > maxUnsent {
 		oldestNotice := slices.IndexFunc(unsent, func(e Event) bool { return e.Action == Notice })
 		return slices.Delete(unsent, oldestNotice, oldestNotice+1)
@@ -194,6 +198,9 @@ func enqueue(unsent []Event, e Event) []Event {
 
 // Due returns the events to publish now: all notices, and the oldest trigger or resolve unless Hold is
 // in the future.
+//
+// For example, of [trigger, resolve, notice], it returns the trigger and the notice. Before Hold, it returns only
+// the notice.
 func (in Incident) Due(now time.Time) (due []Event) {
 	onlyNotices := now.UnixMilli() < in.Hold
 	for _, event := range in.Unsent {
@@ -224,7 +231,8 @@ func (in Incident) Attempted(event Event, tag string, accepted bool, now time.Ti
 	if event.Action == Resolve {
 		in.Tag = nil
 	}
-	backlog := len(in.Unsent) > 0 || now.Sub(event.At) > eventSpacing
+	wasLate := now.Sub(event.At) > eventSpacing
+	backlog := len(in.Unsent) > 0 || wasLate
 	if event.Action != Notice && backlog {
 		in.Hold = now.Add(eventSpacing).UnixMilli()
 	}

@@ -50,10 +50,12 @@ func (s Incidents) Exclusively(ctx context.Context, publish func(context.Context
 
 // Change stores the result of change, if change reports true. If another check has written the
 // incident since it was loaded, Change calls change again with that check's result.
+//
+// It fails after five such conflicts.
 func (s Incidents) Change(ctx context.Context, lock string, loaded Incident, change func(Incident) (Incident, bool)) error {
 	const attempts = 5
 	return conditional.Retry(attempts, func(conflict *conditional.ConflictError) error {
-		if conflict != nil {
+		if conflict != nil { // the previous attempt found another check's write
 			loaded = decodeIncident(conflict.Item)
 		}
 		next, changed := change(loaded)
@@ -111,7 +113,7 @@ func (s Incidents) Delete(ctx context.Context, in Incident) error {
 		ExpressionAttributeNames:  map[string]string{"#v": attrVersion},
 		ExpressionAttributeValues: lockkit.Item{":v": attribute.String(in.Version)},
 	})
-	if err != nil && !conditional.Failed(err) {
+	if err != nil && !conditional.Failed(err) { // a failed condition means that the incident has changed or is gone
 		return fmt.Errorf("delete the incident of job %q in table %q: %w", in.Record.Name(), s.store.Table.Name, err)
 	}
 	return nil

@@ -31,17 +31,19 @@ type itemNews struct {
 func (r Record) withItems(o Observation, before State, now time.Time) Record {
 	news := itemNews{sameState: r.State == before && !r.again}
 	if !o.Paused && !o.readFailed() {
-		// r.Skipped counts the reported items, and r.SkippedThrough is the last completed tick at that report.
+		// Find the items that were skipped since the last report. r.Skipped counts the reported items, and
+		// r.SkippedThrough is the last completed tick at that report.
 		news.skips = health.NewSkips(o.Lock, r.Skipped, time.UnixMilli(r.SkippedThrough))
 		r.Skipped = news.skips.Total
 		if news.skips.New > 0 {
 			r.SkippedThrough = max(o.Lock.Tick.UnixMilli(), 0)
 		}
+		// Report no skips if they only repeat recently reported keys.
 		r, news.skips = r.withoutKnownSkips(news.skips, o, now)
 		news.retry = r.retrySteps(o, ticksOf(news.skips.Items))
 	}
-	newProblem := !news.sameState && (r.State == Failing || r.State == Overdue)
-	if newProblem {
+	startsFailing := !news.sameState && (r.State == Failing || r.State == Overdue)
+	if startsFailing {
 		news.failed = health.FailedItems(o.Lock, now)
 	}
 	r.items = nil
@@ -61,7 +63,9 @@ func (r Record) retrySteps(o Observation, ticks []time.Time) []health.Step {
 		// If a single tick's list is full, this check may not have read how many items it omits. That
 		// number changes the remedy, so refer to the why command, which reads it.
 		listIsFull := len(entry.Items) >= events.MaxSkipped
-		mayHaveMore := listIsFull && entry.Count == 1 && entry.Unrecorded == 0
+		singleTick := entry.Count == 1
+		omittedCountUnknown := entry.Unrecorded == 0
+		mayHaveMore := listIsFull && singleTick && omittedCountUnknown
 		if mayHaveMore {
 			return []health.Step{{
 				Text: "The tick may have skipped more items than are recorded. To get the command that handles them all:",
@@ -83,6 +87,9 @@ const (
 // withoutKnownSkips returns the skips to report now, and a record that remembers their keys. If all
 // their listed keys were reported before, it returns no skips until repeatSkipsEvery has passed.
 // SkippedAgain counts the skips that it holds back, and the next report includes them.
+//
+// For example, key "a" was reported an hour ago. Another skip of "a" is held back. A later skip of "b" is reported
+// immediately, with a count of 2.
 func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Time) (Record, health.Skips) {
 	hashes, _ := base64.RawURLEncoding.DecodeString(r.SkippedKeys) // a key that is lost is only reported again
 	known := itemloop.KeySet(hashes)
@@ -101,6 +108,8 @@ func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Ti
 		skips.Items = slices.Concat(heldBackItems(skips, o), skips.Items)
 	}
 	skips.Items = newKeysFirst(skips.Items, known)
+
+	// Mark the keys as reported.
 	for _, item := range skips.Items {
 		known = known.With(item.Key)
 	}
@@ -140,9 +149,9 @@ func (r Record) NeedsAlert(before Record) bool {
 	return stateChanged || hasNews
 }
 
-// itemChange returns the subject and the reason of the record's alert, ignoring notices. Skipped items
+// changeWithoutNotices returns the subject and the reason of the record's alert, ignoring notices. Skipped items
 // are the subject if the job's state has not changed. Otherwise they only extend the reason.
-func (r Record) itemChange() (_ State, reason string) {
+func (r Record) changeWithoutNotices() (_ State, reason string) {
 	switch {
 	case r.items == nil || r.items.skips.New == 0:
 		return r.State, r.Reason
@@ -152,8 +161,11 @@ func (r Record) itemChange() (_ State, reason string) {
 	return r.State, r.Reason + "; " + skipReason(r.items.skips.New, r.items.skips.Items)
 }
 
-// skipReason summarizes n skipped items, as in "3 items were skipped in tick T". The listed items are
-// the newest of them. It says "up to tick T" unless all n are known to belong to one tick.
+// skipReason summarizes n skipped items, of which listed holds the newest. T is the newest listed tick:
+//
+//   - "3 items were skipped in tick T" if all n items are listed, and they have only one tick
+//   - "3 items were skipped" if no listed item has a tick
+//   - "3 items were skipped up to tick T" otherwise
 func skipReason(n int, listed []events.SkippedItem) string {
 	text := fmt.Sprintf("%d items were skipped", n)
 	if n == 1 {
@@ -169,7 +181,7 @@ func skipReason(n int, listed []events.SkippedItem) string {
 	}
 }
 
-// ticksOf returns the ticks of the items, newest first.
+// ticksOf returns the distinct ticks of the items, newest first. It ignores items without a tick.
 func ticksOf(items []events.SkippedItem) (ticks []time.Time) {
 	for _, item := range items {
 		if !item.Tick.IsZero() && !slices.ContainsFunc(ticks, item.Tick.Equal) {
@@ -181,29 +193,14 @@ func ticksOf(items []events.SkippedItem) (ticks []time.Time) {
 }
 
 // describeItems returns up to two paragraphs: the skipped items with the steps that retry them, and the
-// first failed item with the command that skips it. Skipped items that repeat a line or do not fit are
-// only counted.
+// first failed item with the command that skips it. It returns "" if the alert lists no items.
 func (t Topic) describeItems(r Record, escape func(string) string) string {
 	if r.items == nil {
 		return ""
 	}
 	var b strings.Builder
 	if skips := r.items.skips; len(skips.Items) > 0 {
-		omitted := skips.New
-		shown := map[string]bool{}
-		for _, item := range skips.Items {
-			line := escape(fmt.Sprintf("Skipped %q: %s", item.Key, item.Reason))
-			fits := b.Len()+len(line) < maxListed/2
-			if !shown[line] && fits {
-				b.WriteString("\n" + line)
-				shown[line] = true
-				omitted--
-			}
-		}
-		if omitted > 0 {
-			fmt.Fprintf(&b, "\nand %d more", omitted)
-		}
-		b.WriteString("\n")
+		b.WriteString(listSkips(skips, escape) + "\n")
 		for _, step := range r.items.retry {
 			b.WriteString(t.describeStep(step, escape))
 		}
@@ -213,6 +210,27 @@ func (t Topic) describeItems(r Record, escape func(string) string) string {
 		fmt.Fprintf(&b, "\n%s\n", escape(cut.Middle(fmt.Sprintf("The last run failed at item %q.", item.Key), maxLine/4)))
 		skip := health.Step{Text: "If that item is the cause, skip it:", Args: append([]string{"progress", r.Name()}, item.SkipFlags()...)}
 		b.WriteString(t.describeStep(skip, escape))
+	}
+	return b.String()
+}
+
+// listSkips returns a line for each listed item, with a newline before each line. A last line, such as "and 2 more",
+// counts the new skips that are unlisted, repeat a line or do not fit in half of maxListed.
+func listSkips(skips health.Skips, escape func(string) string) string {
+	var b strings.Builder
+	omitted := skips.New
+	shown := map[string]bool{}
+	for _, item := range skips.Items {
+		line := escape(fmt.Sprintf("Skipped %q: %s", item.Key, item.Reason))
+		fits := b.Len()+len(line) < maxListed/2
+		if !shown[line] && fits {
+			b.WriteString("\n" + line)
+			shown[line] = true
+			omitted--
+		}
+	}
+	if omitted > 0 {
+		fmt.Fprintf(&b, "\nand %d more", omitted)
 	}
 	return b.String()
 }

@@ -27,7 +27,8 @@ func (r Record) WithJob(j catalog.Job, checked time.Time) Record {
 		r.OutsideSince = notRunning // the dates did not stop a running job, so no notice is due
 	}
 	// Earlier releases did not set Blocked for a job that could not run, so derive it from the stored job.
-	if r.Job.Problem != "" && r.State != Healthy && r.Blocked == 0 {
+	couldNotRun := r.Job.Problem != "" // at the previous check
+	if couldNotRun && r.State != Healthy && r.Blocked == 0 {
 		r.Blocked = max(r.Cause, 1) // the problem's onset, or 1 if that is unknown
 	}
 	r.LostAt = 0
@@ -41,21 +42,21 @@ func (r Record) HadTrigger() bool { return r.Job.Schedule != "" || r.Trigger != 
 // notRunning is the value of [Record.OutsideSince] if no notice is needed, or if it was sent.
 const notRunning = -1
 
-// withDates sends one notice that the job is off, by setting the alert's subject, if a running job's schedule
-// is outside its dates at two full checks. One check is not enough, because each update of a schedule with a
-// start date must move that date ahead.
+// withDates makes the alert say that the job is off, if a running job's schedule is outside its dates at two full
+// checks. It does so only once. One check is not enough, because each update of a schedule with a start date must
+// move that date ahead.
 //
 // OutsideSince goes from 0 to the time of the first such check, then to notRunning when the notice is sent,
-// and back to 0 when the schedule is within its dates.
+// and back to 0 when the schedule is within its dates. The before argument is the job's last reported record.
 func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 	switch {
-	case !o.Full || o.readFailed(): // the dates are unknown
+	case !o.Full || o.readFailed(): // the dates are unknown, so nothing changes
 	case !o.OutsideDates:
 		r.OutsideSince = 0
 	case r.OutsideSince == 0: // the first check outside the dates
 		r.OutsideSince = now.UnixMilli()
 	case r.OutsideSince == notRunning: // no notice is due
-	case o.Paused, r.NeedsAlert(before): // the notice waits for a later check
+	case o.Paused, r.NeedsAlert(before): // the notice waits for a check without a pause or another alert
 	case now.Sub(time.UnixMilli(r.OutsideSince)) >= NextCheck: // a later check is still outside the dates
 		r.OutsideSince = notRunning // so that the notice is sent only once
 		r.subject = off
@@ -65,10 +66,11 @@ func (r Record) withDates(o Observation, before Record, now time.Time) Record {
 
 const outsideDates = "its schedule is outside its start and end dates, so no new tick starts"
 
-// WithDates adds the stored dates of a schedule to a job that discovery could not read. A disabled job counts
-// as outside its dates if an earlier check found it so.
+// WithDates returns a job that discovery could not read, with the dates of its schedule restored from the record.
+// The job counts as outside its dates only if it is disabled, and an earlier check found it outside them.
 func (r Record) WithDates(j catalog.Job) catalog.Job {
-	j.OutsideDates = j.Disabled && r.OutsideSince != 0
+	wasOutsideDates := r.OutsideSince != 0
+	j.OutsideDates = j.Disabled && wasOutsideDates
 	if r.Ends != 0 {
 		j.Ends = time.UnixMilli(r.Ends)
 	}

@@ -62,7 +62,7 @@ func (r Record) headline() string {
 	return r.Name() + " " + r.kind().headline
 }
 
-// runbook returns the URL of the section that explains a record's alert.
+// runbook returns the URL of the section that explains a record's alert, such as ".../operations.md#alert-missed-ticks".
 func (r Record) runbook() string {
 	return onCallPage + "#alert-" + strings.ReplaceAll(r.kind().topic, " ", "-")
 }

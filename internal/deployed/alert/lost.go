@@ -36,7 +36,7 @@ func (r Record) Lose(loss Loss) Record {
 	}
 	switch {
 	case !loss.Confirmed: // the state stays until a later check confirms the loss
-	case loss.Closure != nil:
+	case loss.Closure != nil: // an operator has closed the incident, so the job becomes Healthy
 		r = r.closeTrigger(*loss.Closure)
 		// The next check must not find the loss again.
 		r.Trigger = ""
@@ -48,6 +48,7 @@ func (r Record) Lose(loss Loss) Record {
 		// Only work that completes after the loss counts as a recovery.
 		r = r.withRecoveryBaseline(Observation{Report: health.Report{Lock: loss.Lock}}, lostState)
 		r = r.enter(lostState, loss.Reason)
+	default: // the loss is already reported
 	}
 	return r
 }
@@ -61,7 +62,8 @@ func (r Record) Retire(now time.Time) Record {
 	return r.dismiss("its trigger was removed, replaced or cannot be read, so its ticks are no longer monitored")
 }
 
-// Reopen returns the record of a bypass for which an earlier release has stored only the incident.
+// Reopen rebuilds the record of a bypassed job from its incident, because an earlier release stored only the
+// incident. The result is Bypassed, and its loss dates from the incident's last change.
 func (in Incident) Reopen() Record {
 	r := in.Record.enter(Bypassed, in.Record.Reason)
 	r.LostAt = in.Changed

@@ -99,8 +99,9 @@ func (t Topic) Describe(batch []Record, escape func(string) string) (title, body
 	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), command, details)
 }
 
-// command returns the command that explains a record's alert, which is usually "why JOB". It falls back
-// to "status" if the command is too long, or if escape would alter it. The result is not escaped.
+// command returns the command that explains a record's alert: "scan" for a bypassed job, "history" for a job that
+// has disappeared, "status" for a test or a closure, and otherwise "why JOB". It falls back to "status" if the
+// command is too long, or if escape would alter it. The result is not escaped.
 func (t Topic) command(r Record, escape func(string) string) string {
 	args := []string{"why", r.Name()}
 	switch {
@@ -125,10 +126,10 @@ func (t Topic) command(r Record, escape func(string) string) string {
 // users, so it is not escaped, and chat clients show links.
 func runbooks(batch []Record) string {
 	var lines []string
-	for _, state := range statesOf(batch) {
+	for _, subject := range subjectsOf(batch) {
 		for _, r := range batch {
 			line := "Runbook: " + r.runbook() + "\n"
-			if r.alertSubject() == state && !slices.Contains(lines, line) {
+			if r.alertSubject() == subject && !slices.Contains(lines, line) {
 				lines = append(lines, line)
 			}
 		}
@@ -146,15 +147,17 @@ func (r Record) line() string {
 // summarize builds one message for several jobs, with a count for each subject in the title and a line
 // for each job in the body. It lists unhealthy jobs before recovered jobs, so that truncating a long
 // list drops the recovered jobs first.
+//
+// A title is, for example, "6 jobs changed: 4 failing, 2 recovered".
 func (t Topic) summarize(batch []Record, escape func(string) string) (title, body string) {
 	var counts []string
 	var list strings.Builder
 	omitted := 0
 	command := "status"
-	for _, state := range statesOf(batch) {
+	for _, subject := range subjectsOf(batch) {
 		jobs := 0
 		for _, r := range batch {
-			if r.alertSubject() != state {
+			if r.alertSubject() != subject {
 				continue
 			}
 			if r.State == Bypassed {
@@ -168,7 +171,7 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 				fmt.Fprintln(&list, line)
 			}
 		}
-		counts = append(counts, fmt.Sprint(jobs, " ", state))
+		counts = append(counts, fmt.Sprint(jobs, " ", subject))
 	}
 	if omitted > 0 {
 		fmt.Fprintf(&list, "and %d more\n", omitted)
@@ -177,16 +180,16 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 	return title, fmt.Sprintf("%s\n\n%sRun: %s\n\n%s", title, t.account+runbooks(batch), escape(t.commandLine(command)), &list)
 }
 
-// statesOf returns the subjects of a batch's alerts, in the order of a summary. A subject that a later
+// subjectsOf returns the distinct subjects of a batch's alerts, in the order of [kinds]. A subject that a later
 // release has stored comes first.
-func statesOf(batch []Record) (states []State) {
+func subjectsOf(batch []Record) (subjects []State) {
 	for _, r := range batch {
-		if state := r.alertSubject(); !slices.Contains(states, state) {
-			states = append(states, state)
+		if subject := r.alertSubject(); !slices.Contains(subjects, subject) {
+			subjects = append(subjects, subject)
 		}
 	}
-	slices.SortStableFunc(states, func(a, b State) int { return rank(a) - rank(b) })
-	return states
+	slices.SortStableFunc(subjects, func(a, b State) int { return rank(a) - rank(b) })
+	return subjects
 }
 
 // markup matches a line that Slack or Microsoft Teams might format: a list, a heading, a special
@@ -207,10 +210,12 @@ func chatText(line string) string {
 	return line
 }
 
-// chatTitle escapes a title before shortening it, to stay within the limit of 250 characters.
+// chatTitle returns the SNS subject for a title, escaped for chat. It escapes the title before [subject] shortens
+// it, so that the result stays within the chat limit of 250 characters.
 func chatTitle(title string) string { return chatText(subject(chatEscapes.Replace(title))) }
 
-// subject converts a title to an SNS subject, which must be one short line of printable ASCII.
+// subject converts a title to an SNS subject, which must be one short line of printable ASCII. For example,
+// "café is failing" becomes "solotick: caf? is failing". A long subject loses its middle.
 func subject(title string) string {
 	printable := func(r rune) rune {
 		if r < ' ' || r > '~' {

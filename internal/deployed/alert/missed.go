@@ -34,21 +34,30 @@ func (o Observation) missedRanges() (ranges []health.MissedTicks) {
 func (r Record) awaitsMissed(o Observation, now time.Time) bool {
 	alreadyWaiting := r.QuietSince != 0 // an earlier check found no problem
 	if alreadyWaiting {
-		return o.MissedPending && now.Sub(time.UnixMilli(r.QuietSince)) < missedWait
+		waited := now.Sub(time.UnixMilli(r.QuietSince))
+		return o.MissedPending && waited < missedWait
 	}
+	return o.MissedPending || (o.TracksMissed() && r.eventMayRevealMissed(o, now))
+}
+
+// eventMayRevealMissed reports whether an event that is still in flight may show that the reported tick was
+// missed. That is so if the reported tick was unfinished, a later tick has completed, the last run ended less than
+// eventLag ago, and no tick of the problem counts as missed yet.
+func (r Record) eventMayRevealMissed(o Observation, now time.Time) bool {
 	// r.LastTick is the last tick that completed before the problem, and r.CauseTick is the reported tick.
 	duringProblem := func(missed health.MissedTicks) bool { return missed.Last.UnixMilli() > r.LastTick }
 	alreadyMissed := slices.ContainsFunc(o.missedRanges(), duringProblem)
 	// A later tick has completed, so the reported tick may never run.
 	overtaken := r.CauseTick > r.LastTick && o.Done.UnixMilli() > r.CauseTick
 	justCompleted := o.Lock.Prev != nil && now.Sub(o.Lock.Prev.Ended) < eventLag
-	awaitsEvent := overtaken && !alreadyMissed && justCompleted
-	return o.MissedPending || (o.TracksMissed() && awaitsEvent)
+	return overtaken && !alreadyMissed && justCompleted
 }
 
 // withMissed sets the notices about a healthy job's missed ticks. A recovery always names them. Without
 // a recovery, they get a separate alert if [Record.missedIsDue] and the job has no other notice. The
 // before argument is the job's last reported state.
+//
+// It changes nothing if the job is paused or still has a problem.
 func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	ranges := o.missedRanges()
 	if len(ranges) == 0 || r.State != Healthy || o.Paused {
@@ -64,15 +73,21 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	newestMissed := ranges[len(ranges)-1].Last
 	r.Missed = max(r.Missed, newestMissed.UnixMilli())
 	r.MissedReported = now.UnixMilli()
+	r.notices = &noticeNews{list: r.noticesOfMissed(o, ranges), only: !recovers}
+	return r
+}
+
+// noticesOfMissed returns a notice for the first entry of missed ticks, and for each later entry that makes the job
+// unhealthy. The first notice's text sums up all ranges. The ranges must come from o, and must not be empty.
+func (r Record) noticesOfMissed(o Observation, ranges []health.MissedTicks) []notice {
 	var list []notice
 	for i, entry := range o.entriesLeftBehind(health.KindMissed) {
-		if i == 0 || entry.Level.Unhealthy() { // keep the first entry even if it is harmless, for the summary below
+		if i == 0 || entry.Level.Unhealthy() {
 			list = append(list, r.noticeOf(withMissedTicks, entry))
 		}
 	}
-	list[0].text = health.MissedText(ranges) // the first notice sums up all ranges
-	r.notices = &noticeNews{list: list, only: !recovers}
-	return r
+	list[0].text = health.MissedText(ranges)
+	return list
 }
 
 // missedIsDue reports whether missed ticks justify a separate alert now: some are unexpected and not yet

@@ -32,6 +32,7 @@ type notice struct {
 	steps   []health.Step
 }
 
+// noticeOf returns a notice with an entry's text, and the steps that repair the entry for this job.
 func (r Record) noticeOf(subject State, e health.Entry) notice {
 	return notice{subject: subject, text: e.Text(), steps: e.Steps(r.Name())}
 }
@@ -45,7 +46,8 @@ type noticeNews struct {
 // entriesLeftBehind returns the job's unfinished work of one kind that a later completed tick has left behind. That
 // excludes the job's current problem.
 func (o Observation) entriesLeftBehind(kind health.Kind) []health.Entry {
-	return slices.DeleteFunc(o.Unfinished().Passed().All(), func(e health.Entry) bool { return e.Kind != kind })
+	leftBehind := o.Unfinished().Passed().All()
+	return slices.DeleteFunc(leftBehind, func(e health.Entry) bool { return e.Kind != kind })
 }
 
 // withNotices adds the notices about work left, gaps and ignored errors that are not yet reported. A paused
@@ -63,7 +65,7 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 	if len(list) == 0 {
 		return r
 	}
-	if r.State == Healthy { // undo any recovery
+	if r.State == Healthy { // undo this check's recovery, if there is one
 		r.State = before.State
 		r.Reason = before.Reason
 		r.Recovered = before.Recovered
@@ -75,7 +77,7 @@ func (r Record) withNotices(o Observation, before Record, now time.Time) Record 
 }
 
 // newWorkLeft returns a notice for each tick with work left that no alert has named, and a record that
-// marks those ticks as reported.
+// marks those ticks as reported. It omits an entry that does not make the job unhealthy.
 func (r Record) newWorkLeft(o Observation) (_ Record, list []notice) {
 	reportedThrough := r.Undone // the time of the newest reported entry
 	for _, entry := range o.entriesLeftBehind(health.KindWorkLeft) {
@@ -94,8 +96,9 @@ func (r Record) newIgnoredError(o Observation, now time.Time) (Record, []notice)
 		ignoredAt := entry.At.UnixMilli()
 		// r.Ignored is the time of the last alert about an ignored error.
 		sinceReport := now.Sub(time.UnixMilli(r.Ignored))
-		if ignoredAt > r.Ignored && sinceReport >= ignoredEvery {
-			r.Ignored = max(ignoredAt, now.UnixMilli())
+		unreported := ignoredAt > r.Ignored
+		if unreported && sinceReport >= ignoredEvery {
+			r.Ignored = max(ignoredAt, now.UnixMilli()) // now, unless the run's clock was ahead
 			found := r.noticeOf(withIgnoredError, entry)
 			found.steps = append(found.steps, health.Step{
 				Text: "This alert is sent at most daily, and other ticks may have lost work too. The history shows their warnings:",
@@ -113,7 +116,8 @@ func (r Record) newGap(o Observation, now time.Time) (Record, []notice) {
 	if r.Job.After != "" {
 		return r.newUpstreamGap(o)
 	}
-	// Only a full check whose reads succeeded knows the gap's cause.
+	// Leave the gap for a later check, unless this check knows its cause and an alert about it is due. Only a
+	// full check whose reads succeeded knows the cause.
 	if !o.Full || o.readFailed() || !r.AwaitsGap(o, now) {
 		return r, nil
 	}
@@ -133,9 +137,9 @@ func (r Record) newUpstreamGap(o Observation) (Record, []notice) {
 	if gap == nil || gap.To.UnixMilli() <= r.Gap { // no gap, or one that was already examined
 		return r, nil
 	}
-	// Mark an operator's gap too. After a later tick, it would look like dropped data.
+	// Mark the gap as examined even if an operator caused it. After a later tick, it would look like dropped data.
 	r.Gap = gap.To.UnixMilli()
-	if cause, found := o.Dropped(); found {
+	if cause, causedByCatchUp := o.Dropped(); causedByCatchUp {
 		return r, r.gapNotice(o, cause)
 	}
 	return r, nil
@@ -208,6 +212,9 @@ func (o Observation) RecentNotices(now time.Time) (texts []string) {
 // Change returns the subject of the record's alert, and the reason. The subject is the first of these
 // that applies: an explicit subject such as closed, a new State, the first notice, or skipped items.
 // After a new State, skipped items and the first notice extend the reason.
+//
+// For example, a job that has just failed and also has a notice returns Failing and "REASON; NOTICE". If it was
+// already failing, the results are the notice's subject and text.
 func (r Record) Change() (_ State, reason string) {
 	switch r.subject {
 	case closed, Disappeared:
@@ -216,7 +223,7 @@ func (r Record) Change() (_ State, reason string) {
 		return off, outsideDates
 	default: // no explicit subject
 	}
-	state, reason := r.itemChange() // the State, or withSkips if skipped items are the only news
+	state, reason := r.changeWithoutNotices() // the State, or withSkips if skipped items are the only news
 	if r.notices == nil {
 		return state, reason
 	}
@@ -233,8 +240,9 @@ func (r Record) alertSubject() State {
 	return subject
 }
 
-// describeNotices returns a paragraph with the advice and the commands for each of the first maxNotices
-// notices, and counts the others. It omits the text of a notice that the alert's first line presents.
+// describeNotices returns a paragraph for each of the first maxNotices notices, and counts the others. A paragraph
+// has the line "Also, TEXT." and then the notice's steps. It omits that line if the alert's first line already
+// has the text. Without notices, the result is "".
 func (t Topic) describeNotices(r Record, escape func(string) string) string {
 	if r.notices == nil {
 		return ""

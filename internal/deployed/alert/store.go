@@ -51,6 +51,7 @@ func (s Store) Exclusively(ctx context.Context, write func(context.Context, map[
 // Keys returns the partition keys of the store's items, without those of its [Incidents].
 func (s Store) Keys() []string { return []string{keyPrefix + s.Scope, s.turnKey()} }
 
+// turnKey returns the partition key of the lock that writers take; see [Store.inTurn].
 func (s Store) turnKey() string { return keyPrefix + s.Scope + "#writer" }
 
 // inTurn calls write while it holds the store's turn, a lock that expires after maxTurn. If another

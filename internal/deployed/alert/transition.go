@@ -50,7 +50,8 @@ func (r Record) transition(o Observation, found State, now time.Time) transition
 		return r.transitionWithoutProblem(o, now)
 	case found == Failing && r.awaitsRetry(o, now): // Lambda may still repair the failure
 		return waiting
-	case found != Disabled && (r.failsAgain(o, now) || r.failsAfterCorrection(o)): // despite an operator's action
+	case found != Disabled && (r.failsAgain(o, now) || r.failsAfterCorrection(o)):
+		// An operator has acted on the reported problem, and the job has failed or become overdue since.
 		return reopened
 	case r.alreadyReported(found):
 		return persisted
@@ -65,9 +66,10 @@ func (r Record) transitionWithoutProblem(o Observation, now time.Time) transitio
 	switch {
 	case r.State == Healthy, o.readFailed():
 		return unchanged
-	case r.awaitsMissed(o, now):
+	case r.awaitsMissed(o, now): // the recovery waits, so that its alert can name the missed ticks
 		return settling
-	case r.workSinceProblem(o.Lock) != "" && !r.flapping(now): // the job has completed work since its problem
+	case r.workSinceProblem(o.Lock) != "" && !r.flapping(now):
+		// The job has completed work since its problem, and need not stay quiet for longer first.
 		return recovered
 	case r.State == Failing && r.Blocked != 0 && !o.AwaitsTick(now):
 		// The job could not run, and now it can. If a tick is due, that tick must complete first.
@@ -94,21 +96,22 @@ func (r Record) nextState(o Observation, now time.Time) Record {
 	// Off remembers a reported disabled trigger until a check finds the trigger enabled.
 	triggerOff := o.Trigger != ""
 	mayBeOff := triggerOff || o.readFailed()
-	r.Off = mayBeOff && (r.Off || r.State == Disabled)
+	offWasReported := r.Off || r.State == Disabled
+	r.Off = mayBeOff && offWasReported
 
 	found, reason := r.problemToReport(o, now)
 	switch r.transition(o, found, now) {
 	case unchanged:
-		r.Waiting = 0
+		r.Waiting = 0 // ends any wait for a retry
 	case waiting:
-		r = r.withWait(o, now)
+		r = r.withRetryWait(o, now)
 	case opened:
 		r = r.withRecoveryBaseline(o, found)
 		r = r.withCause(o, now).withAwaitedTickAsCause(o)
 		r = r.enter(found, reason)
 		r = r.withBlocked(o)
 	case reopened:
-		r.Blocked = 0
+		r.Blocked = 0 // it belonged to the earlier problem
 		r = r.withRecoveryBaseline(o, found)
 		r = r.enter(found, reason)
 		r = r.withCause(o, now)
@@ -152,8 +155,8 @@ func (r Record) withOngoingProblem(o Observation, found State, now time.Time) Re
 	return r.withRecoveryBaseline(o, found).withBlocked(o)
 }
 
-// withBlocked sets Blocked if the job cannot run. The value is the start of the last run, so that a
-// later run is recognizable, or 1 if that start is unknown.
+// withBlocked sets Blocked if the job cannot run, and otherwise leaves it unchanged. The value is the start of the
+// last run, so that a later run is recognizable, or 1 if that start is unknown.
 func (r Record) withBlocked(o Observation) Record {
 	if o.cannotRun() {
 		r.Blocked = max(health.LastStart(o.Lock).UnixMilli(), 1)
@@ -173,7 +176,9 @@ func (r Record) failsAfterCorrection(o Observation) bool {
 	return newRunStarted
 }
 
-// dismissalReason says why the reported problem no longer needs an incident, or returns "".
+// dismissalReason says why the reported problem no longer needs an incident, or returns "". There are three reasons:
+// a disabled job's schedule is outside its dates, a bypassed job without a trigger has solotick again, or an
+// operator has closed the problem's ticks.
 func (r Record) dismissalReason(o Observation) string {
 	switch {
 	case r.State == Disabled && o.OutsideDates:
@@ -185,18 +190,19 @@ func (r Record) dismissalReason(o Observation) string {
 	}
 	// A pause or a new schedule can end the problem, and leave only its tick to be closed. r.CauseTick is
 	// that tick, and r.Cause is when the problem began.
-	closure, found := o.Closures.Of(time.UnixMilli(r.CauseTick))
-	closedSinceProblem := found && closure.At.UnixMilli() > r.Cause
+	closure, tickIsClosed := o.Closures.Of(time.UnixMilli(r.CauseTick))
+	closedSinceProblem := tickIsClosed && closure.At.UnixMilli() > r.Cause
 	if closedSinceProblem && (r.State == Failing || r.State == Overdue) {
 		return closedBy(closure)
 	}
 	return ""
 }
 
+// closedBy returns the reason of an alert about a closure, which names the operator.
 func closedBy(c health.Closure) string { return c.By + " gave the reason: " + c.Reason }
 
-// dismiss makes the job Healthy without claiming a recovery. If the job had a problem, the alert's
-// subject is closed.
+// dismiss makes the job Healthy without claiming a recovery, and forgets that its trigger was reported as off. If the
+// job had a problem, the alert's subject becomes closed.
 func (r Record) dismiss(reason string) Record {
 	if r.State != Healthy {
 		r.subject = closed
@@ -205,7 +211,8 @@ func (r Record) dismiss(reason string) Record {
 	return r.enter(Healthy, reason)
 }
 
-// closeTrigger applies an operator's closure to a job whose trigger is off, deleted or bypassed.
+// closeTrigger applies an operator's closure to a job whose trigger is off, deleted or bypassed. It stores the
+// closure's time and makes the job Healthy; see [Record.dismiss].
 func (r Record) closeTrigger(c health.Closure) Record {
 	r.Closed = c.At.UnixMilli()
 	return r.dismiss(closedBy(c))
@@ -224,8 +231,8 @@ func (r Record) alreadyReported(found State) bool {
 	}
 }
 
-// flapping reports whether the job has recovered within flapWindow, and has been without a problem for less
-// than settleTime. If no quiet period is stored, that period starts now.
+// flapping reports whether a recovery must wait, because the job has already recovered within flapWindow and has
+// been without a problem for less than settleTime. If no quiet period is stored, that period starts now.
 func (r Record) flapping(now time.Time) bool {
 	quietSince := time.UnixMilli(cmp.Or(r.QuietSince, now.UnixMilli()))
 	recoveredRecently := now.Sub(time.UnixMilli(r.Recovered)) < flapWindow
@@ -250,6 +257,7 @@ func (r Record) withRecoveryBaseline(o Observation, found State) Record {
 	rerunFailed := found == Failing && lastRunWasRerun
 	noOtherProblem := r.Rerun || r.State == Healthy // only reruns have failed so far, or nothing has
 	r.Rerun = rerunFailed && noOtherProblem
+	// If the last run did not succeed, LastRun keeps its value.
 	if last := o.Lock.Prev; last != nil && last.Outcome == string(singleton.Completed) {
 		r.LastRun = last.Ended.UnixMilli()
 	}
@@ -269,7 +277,7 @@ func (r Record) workSinceProblem(lock control.State) string {
 	rerunSuffices := r.Rerun && !last.Tick.IsZero()
 	newTickCompleted := lock.Tick.UnixMilli() > r.LastTick
 	switch {
-	case newTickCompleted && !health.EndsInGap(lock):
+	case newTickCompleted && !health.EndsInGap(lock): // the tick was neither skipped nor left with work
 		return "tick " + formatTime(lock.Tick) + " completed"
 	case noNewSuccess:
 		return ""

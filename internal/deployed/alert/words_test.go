@@ -35,7 +35,7 @@ func TestAlertsKeepTheirWordsAndOrder(t *testing.T) {
 		e := Origin{}.event(r, Trigger, "", time.Now())
 		got = append(got, r.headline()+"|"+e.State+"|"+strings.TrimPrefix(e.Runbook, onCallPage+"#alert-"))
 	}
-	for _, subject := range statesOf(all) {
+	for _, subject := range subjectsOf(all) {
 		r := Record{Job: job, State: subject}
 		if subject == closed || subject == off || subject == Disappeared { // the job's state can be any other
 			r = Record{Job: job, subject: subject}

@@ -49,7 +49,7 @@ func withUpstream(ctx context.Context, cfg aws.Config, q Query, found []*Functio
 	}
 	asked := slices.Clone(q.Names)
 	for {
-		q.Names = unaskedUpstream(all, asked) // the next level; q is a copy
+		q.Names = unaskedUpstream(all, asked) // the next level of dependencies; q is a copy
 		if len(q.Names) == 0 {
 			return all, nil
 		}
@@ -64,6 +64,8 @@ func withUpstream(ctx context.Context, cfg aws.Config, q Query, found []*Functio
 
 // unaskedUpstream returns the valid function names in the functions' After settings, each once. It
 // omits the names in asked.
+//
+// For example, for After "extract#rule/nightly,load" and asked ["load"], it returns ["extract"].
 func unaskedUpstream(functions []*Function, asked []string) (names []string) {
 	for _, f := range functions {
 		for _, upstream := range f.upstream() {
@@ -84,22 +86,26 @@ func resolveAfter(functions []*Function) {
 	jobs := Jobs(functions)
 	index := indexJobs(jobs)
 	inheritPartial(functions, index)
+
+	// Build the dependency graph.
 	specs := make([]job.Spec, len(jobs))
-	problems := make([]string, len(jobs)) // set if a name in After matches several jobs
-	var adopted []string                  // the jobs that do not call solotick.Start
+	ambiguities := make([]string, len(jobs)) // the problem, if a name in After matches several jobs
+	var adopted []string                     // the jobs that do not call solotick.Start
 	for i, j := range jobs {
 		if !j.Function.Config.Native() {
 			adopted = append(adopted, j.Name)
 		}
 		specs[i] = j.graphSpec()
 		if j.Function.hasAfter() {
-			specs[i].After, problems[i] = j.Function.resolveUpstreamNames(functions, index)
+			specs[i].After, ambiguities[i] = j.Function.resolveUpstreamNames(functions, index)
 		}
 	}
 	for _, f := range functions {
-		f.rejectTriggers(functions)
+		f.rejectAfterIfTriggered(functions)
 	}
 	graph := schedule.NewGraph(specs, adopted...)
+
+	// Check each job with After against the graph.
 	for i, spec := range specs {
 		if spec.After == "" {
 			continue
@@ -107,14 +113,14 @@ func resolveAfter(functions []*Function) {
 		f := jobs[i].Function
 		err := graph.Check(spec.Name, time.Now())
 		switch {
-		case err == nil && problems[i] == "": // After is valid
-			f.after.cron, f.after.zone = graph.SharedCron(spec.Name)
+		case err == nil && ambiguities[i] == "": // After is valid
+			f.after.cron, f.after.zone = graph.SharedCron(spec.Name) // the inherited schedule, if there is one
 			if warning := graph.CatchUpWarning(spec.Name); warning != "" {
 				f.warn("after", warning)
 			}
 		case f.Partial: // record no problem, because an unread schedule may be the cause
-		case problems[i] != "":
-			f.rejectAfter(problems[i])
+		case ambiguities[i] != "":
+			f.rejectAfter(ambiguities[i])
 		default:
 			f.rejectAfter(err.Error())
 		}
@@ -132,21 +138,23 @@ func (j Job) graphSpec() job.Spec {
 	return spec
 }
 
-// inheritPartial sets Partial on each function that runs after a partial function whose trigger is unknown.
-// That trigger may be among the unread schedules, and it determines the upstream job's lock. The mark spreads
-// through all levels of dependencies.
+// inheritPartial sets Partial on a function if a job in its After setting belongs to a partial function, and the
+// search has found no single job with a trigger under that name. The trigger may be among the unread schedules, and
+// it determines the upstream job's lock.
+//
+// The mark spreads: if c runs after b, and b after such a job, both b and c become partial.
 func inheritPartial(functions []*Function, jobs jobIndex) {
-	mayBeUnread := func(name string) bool {
-		matches := jobs.matching(name)
+	triggerMayBeUnread := func(upstream string) bool {
+		matches := jobs.matching(upstream)
 		triggerUnknown := len(matches) != 1 || !matches[0].hasTrigger()
-		upstreamIsPartial := Unread(functions, name)
+		upstreamIsPartial := Unread(functions, upstream)
 		return upstreamIsPartial && triggerUnknown
 	}
 	// Repeat until the mark has reached the end of every chain of dependencies.
 	for changed := true; changed; {
 		changed = false
 		for _, f := range functions {
-			if !f.Partial && slices.ContainsFunc(f.upstream(), mayBeUnread) {
+			if !f.Partial && slices.ContainsFunc(f.upstream(), triggerMayBeUnread) {
 				f.Partial = true
 				changed = true
 			}
@@ -162,7 +170,8 @@ type jobIndex map[string][]Job
 func indexJobs(jobs []Job) jobIndex {
 	index := jobIndex{}
 	for _, j := range jobs {
-		for _, key := range slices.Compact([]string{j.Function.Name, FunctionName(j.Spec.Name)}) {
+		keys := []string{j.Function.Name, FunctionName(j.Spec.Name)} // equal, unless the lock has a configured name
+		for _, key := range slices.Compact(keys) {
 			index[key] = append(index[key], j)
 		}
 	}
@@ -171,12 +180,13 @@ func indexJobs(jobs []Job) jobIndex {
 
 // matching returns the jobs that a name refers to; see [Job.Matches].
 func (index jobIndex) matching(name string) []Job {
-	return slices.DeleteFunc(slices.Clone(index[FunctionName(name)]), func(j Job) bool { return !j.Matches(name) })
+	candidates := slices.Clone(index[FunctionName(name)])
+	return slices.DeleteFunc(candidates, func(j Job) bool { return !j.Matches(name) })
 }
 
-// rejectTriggers records a problem if the function has After, and it or any of its aliases and versions
+// rejectAfterIfTriggered records a problem if the function has After, and it or any of its aliases and versions
 // has an enabled trigger.
-func (f *Function) rejectTriggers(functions []*Function) {
+func (f *Function) rejectAfterIfTriggered(functions []*Function) {
 	if !f.hasAfter() {
 		return
 	}
@@ -207,9 +217,11 @@ func (f *Function) rejectAfter(problem string) {
 	}
 }
 
-// resolveUpstreamNames looks up the jobs in After, and stores their locks in f.after. It returns After with each
-// job's Name. A name that matches no job stays unchanged, for [schedule.CheckAfter] to report. A name
-// that matches several jobs also stays, and is returned as the problem.
+// resolveUpstreamNames returns After with each name replaced by the Name of the job that it matches. It also stores
+// the same list with the jobs' locks in f.after.locks, and the functions in f.after.related.
+//
+// A name that matches no job stays unchanged in both lists, for [schedule.CheckAfter] to report. A name that matches
+// several jobs also stays, and the last such name is returned as the problem.
 //
 // For After "extract", it returns "extract" and stores that job's lock, which is usually the function's ARN.
 func (f *Function) resolveUpstreamNames(functions []*Function, jobs jobIndex) (after, problem string) {

@@ -24,7 +24,7 @@ var variableName = regexp.MustCompile(`[A-Z][A-Z\d_]+`)
 // line, and f.badVariables names the variable of each other error.
 func (f *Function) checkSettings(variables map[string]string, load func(func(string) string) (trigger.Config, error), errs []error) {
 	specText := variables[describe.Spec]
-	config, specErr := load(specOnly(variables))
+	config, specErr := load(specOnly(variables)) // specErr can quote no other variable
 	// Validate the schedule of a job with After here, because only the observer reads it and load does not.
 	settings := config.Settings
 	if specErr == nil && settings.After != "" && settings.Schedule != "" {
@@ -37,11 +37,13 @@ func (f *Function) checkSettings(variables map[string]string, load func(func(str
 		f.badSpec = strings.ReplaceAll(specErr.Error(), "\n", "; ")
 	}
 	if len(specText) > maxQuotedSpec { // shorten the quoted settings in the error's text
-		f.badSpec = strings.Replace(f.badSpec, strconv.Quote(specText), fmt.Sprintf("%.*q...", maxQuotedSpec, specText), 1)
+		shortened := fmt.Sprintf("%.*q...", maxQuotedSpec, specText)
+		f.badSpec = strings.Replace(f.badSpec, strconv.Quote(specText), shortened, 1)
 	}
 	for _, err := range errs {
 		f.reject("settings", err.Error())
-		if specErr != nil && err.Error() == specErr.Error() {
+		isSpecError := specErr != nil && err.Error() == specErr.Error()
+		if isSpecError {
 			continue // f.badSpec covers it
 		}
 		f.badVariables = append(f.badVariables, blamedVariable(err, variables))
@@ -67,9 +69,9 @@ func blamedVariable(err error, variables map[string]string) string {
 	return "an environment variable"
 }
 
-// checkedLock returns the name of a trigger's lock, and whether the name in [trigger.NameVariable] is valid or
-// unset. With an invalid name no run can start, and lock returns the default name, under which the job
-// is still monitored.
+// checkedLock returns the name of a trigger's lock. It also reports whether the lock name that the user has set in
+// [trigger.NameVariable] is valid, which it is if unset. With an invalid name no run can start, and checkedLock
+// returns the default name, under which the job is still monitored.
 func (f *Function) checkedLock(triggerName string) (_ string, valid bool) {
 	config := f.Config
 	lock := config.LockName(f.ARN+":"+f.Qualifier, triggerName)
@@ -78,7 +80,8 @@ func (f *Function) checkedLock(triggerName string) (_ string, valid bool) {
 	if config.Settings.Partitions > 0 {
 		longestLock.Name = job.PartitionLock(lock, 0)
 	}
-	if config.Name == "" || longestLock.Validate() == nil {
+	usesDefaultName := config.Name == ""
+	if usesDefaultName || longestLock.Validate() == nil {
 		return lock, true
 	}
 	config.Name = "" // config is a copy, which now gives the default name
@@ -95,7 +98,7 @@ func (f *Function) settings() (job.Spec, error) {
 	if f.badSpec != "" {
 		return kindOnly, nil
 	}
-	spec, err := f.Config.SpecWithin("", f.Timeout, 0)
+	spec, err := f.Config.SpecWithin("", f.Timeout, 0) // has no lock name; fails if the timeout is too short
 	if err != nil {
 		return kindOnly, err
 	}
@@ -121,20 +124,26 @@ func (j Job) Problem() string {
 	if len(invalidVariables) > 0 {
 		parts = append(parts, fmt.Sprintf("invalid value of %s: see `%s`", strings.Join(invalidVariables, " and "), f.Command("scan", f.Name)))
 	}
-	if _, err := f.settings(); errors.As(err, new(*trigger.TimeoutError)) {
+	if _, err := f.settings(); errors.As(err, new(*trigger.TimeoutError)) { // the function's timeout is too short
 		parts = append(parts, err.Error())
 	}
-	for _, p := range f.problems {
-		preventsRuns := !p.Warning && !p.mayRun
-		if preventsRuns && slices.Contains([]string{"after", "layer", "runtime"}, p.Code) {
-			parts = append(parts, p.Text)
-		}
-	}
+	parts = append(parts, f.setupProblems()...)
 	if len(invalidVariables) > 0 || f.badSpec != "" {
 		parts = append(parts, j.unlockedRunsWarning())
 	}
 	parts = append(parts, j.triggerProblem())
 	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
+}
+
+// setupProblems returns the texts of the problems of After, the layer and the runtime that prevent every run.
+func (f *Function) setupProblems() (texts []string) {
+	for _, p := range f.problems {
+		preventsRuns := !p.Warning && !p.mayRun
+		if preventsRuns && slices.Contains([]string{"after", "layer", "runtime"}, p.Code) {
+			texts = append(texts, p.Text)
+		}
+	}
+	return texts
 }
 
 // invalidVariables returns the names of the job's invalid variables other than SOLOTICK_SPEC, sorted and
@@ -149,8 +158,10 @@ func (j Job) invalidVariables() []string {
 }
 
 // unlockedRunsWarning says which scheduled events run the handler without the lock while the settings
-// are invalid, or returns "". There are two cases: a job without a trigger whose function has an enabled
-// trigger that takes no lock, and a constant input while [trigger.InputsVariable] is not a JSON array.
+// are invalid, or returns "". There are two cases:
+//
+//   - No trigger takes the job's lock, and the function has an enabled trigger that runs without a lock.
+//   - The job has a constant input, and [trigger.InputsVariable], which lists such inputs, is not a JSON array.
 func (j Job) unlockedRunsWarning() string {
 	f := j.Function
 	if f.Config.Native() { // solotick.Start never runs the handler without the lock
@@ -174,7 +185,8 @@ func (j Job) unlockedRunsWarning() string {
 // not count.
 func (j Job) triggerProblem() string {
 	f := j.Function
-	if j.Tickless() && !j.Trigger.Disabled && f.badSpec == "" {
+	sendsConstantInput := j.Tickless() && !j.Trigger.Disabled
+	if sendsConstantInput && f.badSpec == "" {
 		text, _ := f.continuationProblem(j.Trigger) // "" unless the job is long
 		return text
 	}

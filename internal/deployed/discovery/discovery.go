@@ -73,6 +73,8 @@ type finder struct {
 	failures  []error
 }
 
+// newFinder prepares a search that starts now and must end by the deadline of ctx, if there is one. It resumes at
+// the given position, or starts at the beginning if that is nil.
 func newFinder(ctx context.Context, cfg aws.Config, q Query, from Position) *finder {
 	f := &finder{
 		Query:     q,
@@ -117,6 +119,7 @@ func find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	f := newFinder(ctx, cfg, q, nil)
 	found, err := f.search(ctx)
 	firstFailure := cmp.Or(f.failures...)
+	// Keep the first error that is not nil.
 	err = cmp.Or(err, firstFailure, f.timeoutError(listFunctions), f.timeoutError(listRules), f.timeoutError(listTargets))
 	if err != nil {
 		return nil, err
@@ -141,7 +144,7 @@ func (f *finder) search(parent context.Context) ([]*Function, error) {
 	if err := cmp.Or(functionsErr, rulesErr, schedulesErr); err != nil {
 		return nil, err
 	}
-	f.Cache.keepUnchanged(summaries)
+	f.Cache.keepUnchanged(summaries)     // so that changed schedules are read again
 	f.readTargets(ctx, rules, summaries) // gives the functions their triggers, and adds aliases and versions
 	found := slices.Collect(maps.Values(f.functions))
 	found = slices.DeleteFunc(found, func(fn *Function) bool { return !f.inResult(fn) })
@@ -224,7 +227,7 @@ func Modified(ctx context.Context, cfg aws.Config, target string) (time.Time, er
 	}
 	function, exists, err := newFinder(ctx, cfg, Query{}, nil).readFunction(ctx, name, qualifier)
 	if !exists {
-		return time.Time{}, err
+		return time.Time{}, err // nil unless the request failed
 	}
 	return function.Modified, nil
 }

@@ -78,7 +78,8 @@ type Trigger struct {
 // Target returns the name to pass to Lambda's Invoke: NAME or NAME:QUALIFIER.
 func (f *Function) Target() string { return strings.TrimSuffix(f.Name+":"+f.Qualifier, ":") }
 
-// Lock returns the name of the lock for a [trigger.Event.Trigger].
+// Lock returns the name of the lock for a [trigger.Event.Trigger]. If the configured lock name is invalid, it returns
+// the default name, which starts with the function's ARN.
 func (f *Function) Lock(name string) string {
 	lock, _ := f.checkedLock(name)
 	return lock
@@ -140,10 +141,10 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 	for _, t := range f.Triggers {
 		sources = append(sources, t.Source)
 	}
-	full := f.Config.SuggestInputs(sources...)
+	full := f.Config.SuggestInputs(sources...) // "" if there is nothing to suggest
 	fitted, err := trigger.FitInputs(full, f.environmentSize)
 	switch {
-	case err != nil:
+	case err != nil: // it does not fit
 		return "", []Problem{{Code: "input", Text: err.Error(), Warning: true}}
 	case fitted != full: // it fits only with hashes in place of inputs
 		text := "its inputs exceed Lambda's limit for variables, so the suggested " + trigger.InputsVariable +
@@ -155,6 +156,8 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 
 // splitARN separates a function ARN from its qualifier, which is "" for $LATEST. Both results are ""
 // if the ARN is not a function's.
+//
+// For "arn:aws:lambda:REGION:ACCOUNT:function:report:live", it returns the ARN without ":live", and "live".
 func splitARN(arn string) (function, qualifier string) {
 	parts := strings.Split(arn, ":") // arn:partition:lambda:region:account:function:name[:qualifier]
 	if len(parts) < 7 || parts[2] != "lambda" || parts[5] != "function" {
@@ -217,6 +220,7 @@ func (f *Function) readSettings(variables map[string]string) {
 	getenv := func(name string) string { return variables[name] }
 	f.environmentSize = trigger.EnvironmentSize(variables)
 	f.Go = mayBeGo(f.Runtime) && usesLibrary(getenv)
+	// Read the variables as the function itself does: through the wrapper, or through the Go library.
 	load, check := trigger.Load, wrapper.Check
 	if f.Go {
 		load, check = trigger.LoadGo, adopt.Check
@@ -255,9 +259,9 @@ func (f *Function) checkWrapper(script string) {
 	case script == webAdapter: // readSettings has rejected it, so do not advise moving it
 	case f.Incomplete && script != "": // it has the layer, but starts another script
 		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", describe.WrapperVariable, script, describe.WrapperPath))
-	case script != "" && !wrapped:
+	case script != "" && !wrapped: // it starts another script, and lacks the layer or is Managed
 		f.reject("wrapper", "it has another wrapper: move the value of "+describe.WrapperVariable+" to SOLOTICK_WRAPPER")
-	case f.Layer != "" && !wrapped:
+	case f.Layer != "" && !wrapped: // it has the layer, but starts no script
 		f.reject("wrapper", "it has the layer but runs without the lock: set "+describe.WrapperVariable+" to "+describe.WrapperPath)
 	}
 }
@@ -265,7 +269,8 @@ func (f *Function) checkWrapper(script string) {
 // checkLayers records a problem if the function lacks the solotick layer, and either starts the wrapper
 // or has no room for the layer. It skips a container image, which has no runtime and no layers.
 func (f *Function) checkLayers(script string, layerCount int) {
-	if f.Layer != "" || f.Runtime == "" {
+	isContainerImage := f.Runtime == ""
+	if f.Layer != "" || isContainerImage {
 		return
 	}
 	switch {
@@ -279,6 +284,7 @@ func (f *Function) checkLayers(script string, layerCount int) {
 
 // checkPlatform records the problems of the function's timeout, runtime and Lambda features.
 func (f *Function) checkPlatform(c types.FunctionConfiguration) {
+	// Report a timeout that is too short for the settings, unless the settings are invalid themselves.
 	_, err := f.Config.Spec(f.Name, f.Timeout)
 	if short, ok := errors.AsType[*trigger.TimeoutError](err); ok && f.badSpec == "" {
 		f.reject("timeout", short.Error())
@@ -324,13 +330,13 @@ func (f *Function) checkRuntime() {
 		rejectOrWarn = f.warn
 	}
 	switch {
-	case f.Config.Native():
+	case f.Config.Native(): // the settings are for solotick.Start
 		f.warn("runtime", "its code must call solotick.Start, because "+describe.Spec+" has a name")
 	case f.Go:
 		f.warn("runtime", "its code must call "+wrapCall+", because "+describe.Spec+" has no name")
 	case f.Runtime == "":
 		rejectOrWarn("runtime", "a container image cannot use layers: "+adoptGo+"; in another language, the image must contain and start "+describe.WrapperPath)
-	case mayBeGo(f.Runtime):
+	case mayBeGo(f.Runtime): // an OS-only runtime, or go1.x
 		rejectOrWarn("runtime", fmt.Sprintf("runtime %s ignores %s: %s; in another language, its bootstrap must start %s", f.Runtime, describe.WrapperVariable, adoptGo, describe.WrapperPath))
 	default:
 		f.warn("runtime", fmt.Sprintf("runtime %s may ignore %s and run without the lock", f.Runtime, describe.WrapperVariable))
@@ -341,6 +347,9 @@ func (f *Function) checkRuntime() {
 // usesLibrary reports whether the variables of a function that [mayBeGo] show that it calls
 // solotick.Wrap or solotick.Start with the installation. The layer proves nothing, because a template
 // can give it to all functions.
+//
+// For solotick.Start, [trigger.MarksGo] decides. For solotick.Wrap, the function must not start the wrapper, and must
+// either have SOLOTICK_SPEC and the installation's table, or pass MarksGo.
 func usesLibrary(getenv func(string) string) bool {
 	config, _ := trigger.LoadGo(getenv) // readSettings reports invalid settings
 	if config.Native() {
@@ -365,6 +374,8 @@ func mayBeGo(runtime string) bool {
 
 // startsWrapper reports whether a runtime is known to support wrapper scripts. The part of its name
 // before the version must be a known language, and a few old versions are excluded.
+//
+// It is true for "python3.12", and false for "python3.7", "provided.al2023" and "".
 func startsWrapper(runtime string) bool {
 	unsupported := []string{"nodejs4.3", "nodejs6.10", "nodejs8.10", "python2.7", "python3.6", "python3.7", "java8", "ruby2.5"}
 	languages := []string{"nodejs", "python", "java", "dotnet", "ruby"}

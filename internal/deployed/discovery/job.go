@@ -54,8 +54,10 @@ func Jobs(functions []*Function) []Job {
 			}
 		}
 	}
+	// Give each remaining function a job, because even without a schedule, another service may invoke it with ticks.
 	for _, f := range functions {
-		if f.Adopted && set.count[f.Name] == 0 { // even without a schedule, another service may invoke it with ticks
+		hasNoJob := set.count[f.Name] == 0 // the count includes the function's aliases and versions
+		if f.Adopted && hasNoJob {
 			set.add(newJob(f, Trigger{}, trigger.Event{}))
 		}
 	}
@@ -86,6 +88,7 @@ func (s *jobSet) add(j Job) {
 		j.byTrigger = s.jobs[i].byTrigger // keep the earlier job's other names
 		s.jobs[i] = j
 	}
+	// Record once that the trigger takes this lock, so that the trigger's name selects the job.
 	triggerName := j.Function.triggerJobName(j.Trigger)
 	if j.hasTrigger() && !slices.Contains(s.locks[triggerName], lock) {
 		s.locks[triggerName] = append(s.locks[triggerName], lock)
@@ -111,7 +114,8 @@ func (s *jobSet) shortenNames() {
 		j := &s.jobs[i]
 		// Drop the name of a trigger that takes several locks. That name can also be the full name of
 		// one of the jobs, and must then select only that job.
-		j.byTrigger = slices.DeleteFunc(j.byTrigger, func(name string) bool { return len(s.locks[name]) > 1 })
+		takesSeveralLocks := func(name string) bool { return len(s.locks[name]) > 1 }
+		j.byTrigger = slices.DeleteFunc(j.byTrigger, takesSeveralLocks)
 		triggerName := j.Function.triggerJobName(j.Trigger)
 		hasInputHash := strings.Contains(j.Name, "input/")
 		switch {
@@ -119,6 +123,7 @@ func (s *jobSet) shortenNames() {
 			j.Name = j.Function.Name
 		case hasInputHash && len(s.locks[triggerName]) == 1:
 			j.Name = triggerName
+		default: // the job keeps its full name
 		}
 	}
 }
@@ -154,14 +159,16 @@ func newJob(f *Function, t Trigger, event trigger.Event) Job {
 	return j
 }
 
-// triggerJobName names a job after its trigger: FUNCTION[#alias/ALIAS]#TRIGGER.
+// triggerJobName names a job after its trigger, as in "report#rule/nightly" or "report#alias/live#rule/nightly".
 func (f *Function) triggerJobName(t Trigger) string {
-	aliasSuffix := f.lockSuffix(f.Lock("")) // the name of a lock without a trigger has only the alias
+	aliasSuffix := f.lockSuffix(f.Lock("")) // such as "#alias/live", or ""
 	return f.Name + aliasSuffix + "#" + t.Name()
 }
 
 // fullName returns a name that selects only this job: the function's name and the lock's suffix. A lock
 // without a suffix gets "#tick", because the function's name alone matches all its jobs.
+//
+// Examples are "report#rule/nightly" and "report#tick".
 func (j Job) fullName() string {
 	return j.Function.Name + cmp.Or(j.Function.lockSuffix(j.Spec.Name), "#tick")
 }
@@ -170,7 +177,8 @@ func (j Job) fullName() string {
 // "#alias/live#rule/nightly". It is "" if the lock's name has neither.
 func (f *Function) lockSuffix(lock string) string {
 	// A lock's name starts with the configured name, or else with the function's ARN.
-	return strings.TrimPrefix(strings.TrimPrefix(lock, f.Config.Name), f.ARN)
+	withoutName := strings.TrimPrefix(lock, f.Config.Name)
+	return strings.TrimPrefix(withoutName, f.ARN)
 }
 
 // Matches reports whether name refers to the job. The name can be the job's full name, its
@@ -205,12 +213,12 @@ func Bypassing(functions []*Function, name, lock string) (Trigger, bool) {
 			if f.Name != FunctionName(name) || t.Disabled || f.Config.Native() {
 				continue
 			}
-			event, _ := f.Config.Predict(t.Source)
-			stillTakesLock := f.Adopted && event.Guarantee != trigger.Unlocked
+			stillTakesLock := f.Adopted && f.takesLock(t)
 			if stillTakesLock {
 				continue
 			}
-			// The trigger runs without a lock. Its job's name or lock shows whether it was this job's trigger.
+			// The trigger runs without a lock. It belonged to the job if the function had no other job, if
+			// the job was named after the trigger, or if the trigger's input leads to the job's lock.
 			wasOnlyJob := name == f.Name
 			if wasOnlyJob || name == f.triggerJobName(t) || f.wouldLock(t, lock) {
 				return t, true
@@ -220,10 +228,18 @@ func Bypassing(functions []*Function, name, lock string) (Trigger, bool) {
 	return Trigger{}, false
 }
 
+// takesLock reports whether the function's settings put a trigger's events under a lock. It does not check that
+// the function is adopted, or that the trigger is enabled.
+func (f *Function) takesLock(t Trigger) bool {
+	event, _ := f.Config.Predict(t.Source)
+	return event.Guarantee != trigger.Unlocked
+}
+
 // wouldLock reports whether a trigger would take the lock if [trigger.InputsVariable] listed its input.
 func (f *Function) wouldLock(t Trigger, lock string) bool {
 	variables := map[string]string{trigger.InputsVariable: "[" + t.Input + "]"}
-	// An input that is not JSON fails to load, and never had a lock.
+	// Predict the event under settings that list only this input. Ignore the error: an input that is not JSON
+	// fails to load, and never had a lock.
 	config, _ := trigger.Load(func(name string) string { return variables[name] })
 	event, _ := config.Predict(t.Source)
 	return event.Guarantee != trigger.Unlocked && lock == f.Lock(event.Trigger)
@@ -236,7 +252,7 @@ func Unread(functions []*Function, name string) bool {
 }
 
 // FunctionName extracts the Lambda function's name from a job name, lock name or ARN. For
-// example, it returns "report" for "report#rule/nightly".
+// example, it returns "report" for "report#rule/nightly", for "report:live" and for that function's ARN.
 func FunctionName(name string) string {
 	name, _, _ = strings.Cut(name, "#")
 	if _, rest, ok := strings.Cut(name, ":function:"); ok {

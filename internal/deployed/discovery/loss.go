@@ -13,8 +13,8 @@ import (
 // unlockedTrigger is an enabled trigger of an alias or version that lacks solotick.
 type unlockedTrigger struct{ name, target string }
 
-// noteUnlocked records the enabled triggers of an alias or version without solotick. A search does not
-// return such an alias, and does not read its schedules.
+// noteUnlocked adds the enabled triggers of an alias or version without solotick to t.function.unlocked. They are
+// stored on the unqualified function, because a search does not return such an alias.
 func (t *targeted) noteUnlocked(alias *Function) {
 	add := func(source trigger.Source) {
 		t.function.unlocked = append(t.function.unlocked, unlockedTrigger{name: source.Name(), target: alias.Target()})
@@ -43,17 +43,15 @@ func Loss(functions []*Function, name, triggerName string) (reason string, bypas
 		if f.Name != FunctionName(name) || !f.Adopted {
 			continue
 		}
+		// f.unlocked holds the enabled triggers of the function's aliases and versions that lack solotick.
 		if i := slices.IndexFunc(f.unlocked, func(t unlockedTrigger) bool { return matches(t.name) }); i >= 0 {
 			t := f.unlocked[i]
 			return t.name + " invokes " + t.target + ", which lacks solotick, so runs can overlap and ignore a pause", true
 		}
 		// The trigger has not been deleted if it only cannot be decrypted, or if it takes another lock.
 		unreadable := slices.ContainsFunc(f.encrypted, matches)
-		takesLock := func(t Trigger) bool {
-			event, _ := f.Config.Predict(t.Source)
-			return t.Name() == triggerName && !t.Disabled && event.Guarantee != trigger.Unlocked
-		}
-		if unreadable || slices.ContainsFunc(f.Triggers, takesLock) {
+		takesAnotherLock := func(t Trigger) bool { return t.Name() == triggerName && !t.Disabled && f.takesLock(t) }
+		if unreadable || slices.ContainsFunc(f.Triggers, takesAnotherLock) {
 			return "", false
 		}
 		// Continue, because another alias or version of the function can give a different result.

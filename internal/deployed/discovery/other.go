@@ -35,12 +35,7 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 		return nil, false, err
 	}
 	f.Cache.keepUnchanged(summaries)
-	byTarget := map[string][]types.ScheduleSummary{}
-	for _, summary := range summaries {
-		if !isLocalFunction(targetOf(summary), aws.ToString(summary.Arn)) {
-			byTarget[targetOf(summary)] = append(byTarget[targetOf(summary)], summary)
-		}
-	}
+	byTarget := schedulesOfOtherTargets(summaries)
 	hasFailed := func() bool { return len(f.failures) > 0 }
 	// Read each target's schedules, because only a full read shows whether a schedule is recurring.
 	unread := readInRotation(ctx, f, "", byTarget, hasFailed, func(all []types.ScheduleSummary) {
@@ -64,9 +59,22 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 	return others, partial || len(unread) > 0 || f.mayLackTriggers(), nil
 }
 
+// schedulesOfOtherTargets groups schedules by the ARN of their target. It omits a schedule whose target is a
+// function in the schedule's account and Region.
+func schedulesOfOtherTargets(summaries []types.ScheduleSummary) map[string][]types.ScheduleSummary {
+	byTarget := map[string][]types.ScheduleSummary{}
+	for _, summary := range summaries {
+		target := targetOf(summary)
+		if !isLocalFunction(target, aws.ToString(summary.Arn)) {
+			byTarget[target] = append(byTarget[target], summary)
+		}
+	}
+	return byTarget
+}
+
 // isLocalFunction reports whether target is a function in the account and Region of source.
 func isLocalFunction(target, source string) bool {
-	function, _ := splitARN(target)
+	function, _ := splitARN(target) // "" for another kind of target, which then fails to parse
 	to, toErr := arn.Parse(function)
 	from, fromErr := arn.Parse(source)
 	return toErr == nil && fromErr == nil && to.AccountID == from.AccountID && to.Region == from.Region

@@ -28,8 +28,8 @@ const (
 	starvedAttempts = 3
 )
 
-// paced returns a configuration whose clients start at most the given number of operations per
-// second and keep retrying while they are throttled.
+// paced returns a configuration whose clients together start at most rate operations per second. They make up to
+// maxAttempts attempts of an operation, and an operation that stays throttled delays the new ones.
 func paced(cfg aws.Config, rate int) aws.Config {
 	interval := time.Second / time.Duration(rate)
 	var mu sync.Mutex
@@ -49,8 +49,10 @@ func paced(cfg aws.Config, rate int) aws.Config {
 		return h.HandleInitialize(ctx, in)
 	})
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(s *middleware.Stack) error { return s.Initialize.Add(pace, middleware.Before) })
-	// New operations could use up the quota before each retry of a throttled one. After starvedAttempts,
-	// the retry therefore waits for maxBackoff, and no new operation gets a start time before it.
+
+	// A retry usually waits for a random backoff. If it is still throttled after starvedAttempts, it waits for
+	// maxBackoff, and no new operation gets a start time before it. New operations could otherwise use up the
+	// quota before each retry.
 	backoff := retry.BackoffDelayerFunc(func(attempt int, err error) (time.Duration, error) {
 		throttled := retry.IsErrorThrottles(retry.DefaultThrottles).IsErrorThrottle(err).Bool()
 		if attempt < starvedAttempts || !throttled {

@@ -53,7 +53,8 @@ func (f *Function) Problems() []Problem {
 	return append(all, f.scheduleWarnings()...)
 }
 
-// triggerProblems returns the problems of one trigger's input, lock and schedule.
+// triggerProblems returns the problems of one trigger, in this order: an input that a long job rejects or that takes
+// no lock, a lock name that is too long, an input whose tick is ignored, and a schedule that cannot be parsed.
 func (f *Function) triggerProblems(t Trigger) (problems []Problem) {
 	event, constantTime := f.Config.Predict(t.Source)
 	if text, found := f.continuationProblem(t); found {
@@ -78,8 +79,9 @@ func (f *Function) triggerProblems(t Trigger) (problems []Problem) {
 	return problems
 }
 
-// unlockedInput describes a trigger whose input takes no lock, or has a constant time. It is only a
-// warning if the trigger is disabled, or if unreadable variables may declare the input.
+// unlockedInput returns the problem of a trigger whose input takes no lock, or has the same time in every event
+// (constantTime). It is only a warning if the trigger is disabled, or if the function's variables are unreadable
+// and so may list the input.
 func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 	risk := "bypasses the lock, even during a pause"
 	if f.Config.Native() { // the function calls solotick.Start

@@ -94,7 +94,7 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 			result.Pending++
 		}
 	}
-	if len(f.timedOut) > 0 {
+	if len(f.timedOut) > 0 { // name one of the listings that ran out of time
 		actions := slices.Sorted(maps.Keys(f.timedOut))
 		result.Behind = actions[0] + " did not finish in time"
 	}
@@ -103,12 +103,14 @@ func Continue(ctx context.Context, cfg aws.Config, q Query, from Position) (Resu
 
 // hasUsed reports whether the search has used a percentage of its time. It is false without a deadline.
 func (f *finder) hasUsed(percent int) bool {
-	return !f.deadline.IsZero() && !time.Now().Before(f.timeAt(percent))
+	hasDeadline := !f.deadline.IsZero()
+	return hasDeadline && !time.Now().Before(f.timeAt(percent))
 }
 
 // timeAt returns when the search will have used a percentage of its time. The search must have a deadline.
 func (f *finder) timeAt(percent int) time.Time {
-	return f.began.Add(f.deadline.Sub(f.began) / 100 * time.Duration(percent))
+	onePercent := f.deadline.Sub(f.began) / 100
+	return f.began.Add(onePercent * time.Duration(percent))
 }
 
 // requestContext returns the context for the search's requests. It is canceled with [errOutOfTime]
@@ -168,7 +170,7 @@ func (f *finder) recordFailure(ctx context.Context, err error) {
 // For example, if the keys are a, b and c, and the stored position is b, the reads start in the order b, c, a.
 func readInRotation[T any](ctx context.Context, f *finder, list string, items map[string]T, stop func() bool, read func(T)) (unread []T) {
 	keys := slices.Sorted(maps.Keys(items))
-	start, _ := slices.BinarySearch(keys, f.from[list])
+	start, _ := slices.BinarySearch(keys, f.from[list]) // the stored key or the next one; 0 without a position
 	keys = slices.Concat(keys[start:], keys[:start])
 	started, finished := f.readConcurrently(ctx, keys, stop, func(key string) { read(items[key]) })
 
@@ -179,8 +181,9 @@ func readInRotation[T any](ctx context.Context, f *finder, list string, items ma
 			unread = append(unread, items[key])
 		}
 	}
-	// The next search starts at the first unfinished key, but never at one of the reads that started first.
-	// Such a read had all the time and still did not finish, so starting with it would block the list.
+	// Store the first unfinished key after the first batch, which is the reads that started immediately. A read
+	// of that batch had all the time, so if it did not finish, starting with it would block the list. If all
+	// later keys are finished, store nothing.
 	firstBatch := min(started, readers)
 	firstUnfinished := slices.Index(finished[firstBatch:], false)
 	if firstUnfinished >= 0 && list != "" {

@@ -21,7 +21,8 @@ import (
 // It returns one trigger for each target, sorted by ARN. If the search runs out of time, it returns
 // the triggers that it has read and a nil error. [finder.mayLackTriggers] then reports true.
 func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
-	rules := map[string]types.Rule{}
+	// List the rules, and then read the targets of each.
+	rules := map[string]types.Rule{} // by name
 	in := &eventbridge.ListRulesInput{Limit: aws.Int32(pageSize)}
 	for {
 		page, err := f.rules.ListRules(ctx, in)
@@ -68,18 +69,8 @@ func (f *finder) readRule(ctx context.Context, rule types.Rule) (all []Trigger, 
 			return nil, f.listingError(ctx, listTargets, err)
 		}
 		for _, target := range page.Targets {
-			source := trigger.Source{ARN: aws.ToString(rule.Arn), Input: aws.ToString(target.Input)}
-			if path := aws.ToString(target.InputPath); path != "" { // equivalent to a transformer with one path
-				source.Input = "<path>"
-				source.Paths = map[string]string{"path": path}
-			}
-			if transformer := target.InputTransformer; transformer != nil {
-				source.Input = aws.ToString(transformer.InputTemplate)
-				source.Paths = map[string]string{}
-				maps.Copy(source.Paths, transformer.InputPathsMap)
-			}
 			all = append(all, Trigger{
-				Source:   source,
+				Source:   sourceOf(rule, target),
 				Schedule: *rule.ScheduleExpression,
 				Disabled: rule.State == types.RuleStateDisabled,
 				target:   aws.ToString(target.Arn),
@@ -90,4 +81,20 @@ func (f *finder) readRule(ctx context.Context, rule types.Rule) (all []Trigger, 
 		}
 		in.NextToken = page.NextToken
 	}
+}
+
+// sourceOf returns the rule's ARN and the input that it sends to a target: a constant input, an input path or an
+// input transformer. The input is empty for the default event.
+func sourceOf(rule types.Rule, target types.Target) trigger.Source {
+	source := trigger.Source{ARN: aws.ToString(rule.Arn), Input: aws.ToString(target.Input)}
+	if path := aws.ToString(target.InputPath); path != "" { // equivalent to a transformer with one path
+		source.Input = "<path>"
+		source.Paths = map[string]string{"path": path}
+	}
+	if transformer := target.InputTransformer; transformer != nil {
+		source.Input = aws.ToString(transformer.InputTemplate)
+		source.Paths = map[string]string{}
+		maps.Copy(source.Paths, transformer.InputPathsMap)
+	}
+	return source
 }

@@ -104,7 +104,7 @@ func (f *finder) readSchedules(ctx context.Context, list string, all []types.Sch
 		if !isCached {
 			key := fmt.Sprintf("%020d %s", aws.ToTime(summary.CreationDate).UnixMilli(), aws.ToString(summary.Arn))
 			uncached[key] = summary
-		} else if cached.recurring != nil {
+		} else if cached.recurring != nil { // a cached one-time schedule is ignored
 			triggers = append(triggers, scheduleTrigger(cached.recurring))
 		}
 	}
@@ -165,7 +165,7 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 	cached := cachedSchedule{modified: aws.ToTime(out.LastModificationDate), state: out.State}
 	oneTime := strings.HasPrefix(aws.ToString(out.ScheduleExpression), "at(")
 	if out.Target == nil || oneTime {
-		f.Cache.put(aws.ToString(s.Arn), cached)
+		f.Cache.put(aws.ToString(s.Arn), cached) // so that later searches skip it
 		return Trigger{}, false, nil
 	}
 	out.ResultMetadata = middleware.Metadata{} // do not retain the HTTP response

@@ -30,6 +30,7 @@ func (t *targeted) qualifiers() []string {
 // ignores the triggers of any other target.
 func (f *finder) groupByFunction(rules []Trigger, schedules []types.ScheduleSummary) map[string]*targeted {
 	all := map[string]*targeted{}
+	// getOrAdd returns the entry of a target's function, or nil if the search has not listed that function.
 	getOrAdd := func(target string) (_ *targeted, qualifier string) {
 		arn, qualifier := splitARN(target)
 		if fn := f.functions[arn]; fn != nil && all[arn] == nil {
@@ -86,7 +87,7 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 		// After can also name a job by its configured lock name.
 		lockIsUpstream := fn.Config.Name != "" && isUpstream[FunctionName(fn.Config.Name)]
 		switch {
-		case f.needsNoRequest(t):
+		case f.needsNoRequest(t): // read it immediately, because that takes no time
 			f.readTargeted(ctx, t)
 		case isUpstream[fn.Name] || lockIsUpstream:
 			upstream[fn.Name] = t
@@ -98,6 +99,7 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 			unadopted[fn.Name] = t
 		}
 	}
+	// Each list is read until a percentage of the search's time has passed.
 	if unread := f.readList(ctx, "upstream", upstream, adoptedShare); unread > 0 {
 		f.behind = fmt.Sprintf("%d functions that other jobs run after were not read", unread)
 	}
@@ -121,12 +123,12 @@ func (f *finder) readList(ctx context.Context, list string, targets map[string]*
 	return len(unread)
 }
 
-// readTargeted reads the aliases and versions of one function, and gives the selected ones their
-// triggers. An encrypted schedule becomes a warning instead. For an alias or version without solotick,
-// it records the triggers that run without the lock.
+// readTargeted sets the Triggers of one function and of each of its aliases and versions, if the search selects
+// them. A schedule that cannot be decrypted becomes a warning instead of a trigger, and unread schedules make their
+// target partial. For an alias or version without solotick, it records the triggers that run without the lock.
 func (f *finder) readTargeted(ctx context.Context, t *targeted) {
 	for _, qualifier := range t.qualifiers() {
-		fn := t.function
+		fn := t.function // $LATEST
 		if qualifier != "" {
 			fn = f.readQualified(ctx, t.function, qualifier)
 		}
@@ -162,7 +164,7 @@ func (f *finder) readQualified(ctx context.Context, latest *Function, qualifier 
 	if err != nil {
 		latest.Partial = true
 	}
-	if !exists {
+	if !exists { // also after a failed read
 		return nil
 	}
 	if latest.Adopted && !published.Adopted {

@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// scheduleWarnings names the enabled triggers whose ticks the observer does not monitor, or that can
-// deliver their ticks out of order.
+// scheduleWarnings returns up to two warnings for each enabled trigger that takes a lock: the observer monitors
+// another trigger of that lock instead, or the trigger's flexible time window can deliver its ticks out of order.
 func (f *Function) scheduleWarnings() (all []Problem) {
 	warn := func(text string) { all = append(all, Problem{Code: "schedule", Text: text, Warning: true}) }
 	monitored := map[string]Trigger{} // by lock; the observer monitors only one trigger of each lock
@@ -27,16 +27,16 @@ func (f *Function) scheduleWarnings() (all []Problem) {
 		if anotherIsMonitored {
 			warn(fmt.Sprintf("missed ticks of %s cannot be detected, because it shares a lock with %s: %s", t.Name(), monitoredTrigger.Name(), f.separateLocks()))
 		}
-		text := schedule.WindowWarning(job.Spec{Schedule: t.Schedule, TimeZone: t.TimeZone}, t.Window, time.Now())
+		windowWarning := schedule.WindowWarning(job.Spec{Schedule: t.Schedule, TimeZone: t.TimeZone}, t.Window, time.Now())
 		hasTicks := event.Guarantee != trigger.OneAtATime
-		if text != "" && hasTicks { // runs without ticks have no order
-			warn(t.Name() + ": " + text)
+		if windowWarning != "" && hasTicks { // runs without ticks have no order
+			warn(t.Name() + ": " + windowWarning)
 		}
 	}
 	return all
 }
 
-// separateLocks says how to get all of a function's schedules monitored.
+// separateLocks returns the advice for triggers that share a lock: how to get all their ticks monitored.
 func (f *Function) separateLocks() string {
 	if f.Config.Native() { // under solotick.Start, all triggers share one lock
 		return "use one schedule, or one function for each schedule"
