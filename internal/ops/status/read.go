@@ -18,7 +18,7 @@ import (
 // A reading is a job's status, with the errors of its requests.
 type reading struct {
 	status   Status
-	lockErr  error // the other fields are zero
+	lockErr  error // from reading the lock; if it is set, the other fields are zero
 	countErr error // from counting the dead letters
 	dueErr   error // from finding the due times
 }
@@ -68,7 +68,7 @@ func readJob(ctx context.Context, c *operator.Client, j health.Job) reading {
 		result.status.State = "broken"
 		result.status.Faults = []string{broken.Error()}
 	} else if result.status.State == "running" && c.HolderResponded(ctx, j, lock) {
-		result.status.State = "dead"
+		result.status.State = "dead" // the invocation has returned its response, so it cannot be running
 	}
 	hasDeadLetterQueue := j.Failed != "" || j.Undelivered != ""
 	if hasDeadLetterQueue {
@@ -95,6 +95,7 @@ func jobWarnings(jobs []health.Job, all []Status) (warnings []string) {
 		if report.HistoryUnread != nil {
 			warnings = append(warnings, j.Name()+" has no completed tick, so it is overdue unless its lock item was deleted. Only the history can tell: "+report.HistoryUnread.Error())
 		}
+		// Found is set for a discovered job. Unverified returns the warning, or "" if the job uses its lock.
 		if j.Found != nil && j.Found.Unverified(report.Lock) != "" {
 			warnings = append(warnings, j.Found.Unverified(report.Lock))
 		}

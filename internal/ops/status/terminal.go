@@ -19,6 +19,7 @@ const (
 // column is a column of the terminal's table, with its heading as the first cell.
 type column []show.Cell
 
+// newColumn returns the heading, followed by one cell for each job.
 func newColumn(heading string, jobs []Status, cell func(Status) show.Cell) column {
 	c := column{{Text: heading}}
 	for _, j := range jobs {
@@ -47,7 +48,7 @@ type terminalTable struct {
 	show.Screen
 	columns []column // without the details
 	widths  []int
-	room    int // for the details
+	room    int // the width that is left for the details
 }
 
 // layOut chooses the columns and their widths, and leaves the remaining room for the details. It omits

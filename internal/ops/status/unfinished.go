@@ -65,11 +65,11 @@ func (j Status) addUnfinished(add func(name string, c show.Cell)) {
 		add(entry.Label(), show.Cell{Text: entry.Text() + ".", Highlight: highlight})
 		for i, step := range entry.Steps(j.Job) {
 			switch {
-			case !explained[step.Text]:
+			case !explained[step.Text]: // the explanation's first appearance
 				add("", show.Cell{Text: step.Text})
 			case i > 0: // a step after the first closes the entry, so it still needs a short introduction
 				add("", show.Cell{Text: "Or close it:"})
-			default: // the command needs no introduction
+			default: // a repeated first step directly follows its entry, and needs no introduction
 			}
 			add("", j.commandCell(step.Args))
 			explained[step.Text] = true
@@ -111,8 +111,11 @@ func (j Status) unfinishedSummary() (suffix show.Cell) {
 	return suffix
 }
 
-// kindSummary summarizes all of the job's entries that have the same kind as e, as in "2 missed ticks". It returns
-// "" for the job's current problem, which its state already shows, and if no missed ticks are counted.
+// kindSummary returns the label for e's kind of work, as in "gap" or "2 missed ticks". A count includes all of
+// the job's entries of that kind, and not only e.
+//
+// It returns "" for the job's current problem (KindUnfinished), which its state already shows, and for an entry
+// of missed ticks if their count is zero.
 func (j Status) kindSummary(e health.Entry) string {
 	missed, _ := health.CountMissed(j.Missed)
 	switch {

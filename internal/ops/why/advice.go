@@ -89,6 +89,7 @@ func completedOnlyInHistory(f *Facts) bool {
 func followList(f *Facts, s story) []Step {
 	suggested := s.lead.next.Command
 	tick := f.Tick
+	// After a later tick has completed, a suggestion about this tick, such as to wait, no longer helps.
 	suggestionOutdated := s.leadsWithTick() && f.superseded()
 	switch {
 	case s.lead.irreplaceable: // no listed remedy does the suggestion's work
@@ -99,13 +100,15 @@ func followList(f *Facts, s story) []Step {
 		tick = suggested.tick // look for the remedy of the tick that the suggestion runs
 	case suggested.exists() && !suggestionOutdated:
 		return nil // the suggestion is not a run, and must come first
+	default: // there is no suggestion, or it is outdated, so look for the remedy of f.Tick
 	}
 	for _, entry := range f.shownWork.All() {
 		if !entry.Includes(tick) || !hasRemedy(f, entry) {
 			continue
 		}
 		// Keep the suggestion: it is the same command, and its text names the cause.
-		if suggested.effect == runs && entry.Remedy.Action == health.RunTick {
+		remedyIsPlainRun := entry.Remedy.Action == health.RunTick
+		if suggested.effect == runs && remedyIsPlainRun {
 			return nil
 		}
 		return remedySteps(f, s, entry)
@@ -113,8 +116,8 @@ func followList(f *Facts, s story) []Step {
 	return nil
 }
 
-// solveLeadingProblem returns the suggestion for a problem of the job that matters more than the tick, or nil
-// if there is no such problem.
+// solveLeadingProblem returns the suggestion of the main finding, if that finding is a problem of the whole
+// job, such as a deleted trigger. It returns nil if the main finding is the tick's.
 func solveLeadingProblem(_ *Facts, s story) []Step {
 	if s.leadsWithTick() {
 		return nil
@@ -133,6 +136,7 @@ func awaitCoveringRun(f *Facts, s story) []Step {
 	}
 	// The run must be for a tick after both the last completed tick and this tick, so it is not a rerun.
 	runsLaterTick := run.Tick.After(f.State.Tick) && run.Tick.After(f.Tick)
+	// Its interval starts at the last completed tick or the CatchUp limit, so this tick must follow both.
 	if !runsLaterTick || f.superseded() || !f.withinCatchUp() {
 		return nil
 	}
@@ -144,15 +148,15 @@ func awaitCoveringRun(f *Facts, s story) []Step {
 // operator has closed the tick. Otherwise it returns nil. The text says how certain it is that the work is
 // missing.
 func rerunPassedTick(f *Facts, s story) []Step {
-	if !supersededUndone(f, s) || closedOrCovered(f, s) {
+	if !supersededWithoutOwnRun(f, s) || closedOrCovered(f, s) {
 		return nil
 	}
 	text := "No recorded run covered this tick. If it is still needed, run it:"
 	cover := coverageOf(f)
 	switch {
-	case !f.CatchesUp():
+	case !f.CatchesUp(): // each run does only its own tick's work
 		text = "A later tick has completed. If this tick is still needed, run it:"
-	case cover.gap != nil:
+	case cover.gap != nil: // the work is known to be missing
 		text = gapAdvice(f, cover.gap)
 	case !cover.nextStart.IsZero():
 		text = fmt.Sprintf("No recorded run covered this tick: the next recorded interval starts at %s. If the tick is still needed, run it:", f.words.Tick(cover.nextStart))
@@ -178,7 +182,7 @@ func freeDeadHolder(f *Facts, s story) []Step {
 		return nil
 	}
 	deadRun := f.forRun(f.State.Run)
-	takeover := awaitTakeover(deadRun)
+	takeover := deadHolderStep(deadRun)
 	text := fmt.Sprintf("%s However, the run of %s %s and still holds the lock. %s", tickVerdict(f, s), deadRun.jobAndTick(), deathPhrase(f), takeover.Text)
 	return []Step{takeover.Command.introduce(text)}
 }
@@ -195,10 +199,12 @@ func doOtherWork(f *Facts, s story) []Step {
 	return nil
 }
 
-// supersededUndone reports whether a later tick has completed, although no run of this tick has. It is false for a
-// tick that may never have been due, and for work that only the finding's own suggestion does, such as an
-// upstream job's gap.
-func supersededUndone(f *Facts, s story) bool {
+// supersededWithoutOwnRun reports whether a later tick has completed, although no run of this tick has completed or is
+// in progress. It is true even if the later run covered this tick's work.
+//
+// It is false for a tick that may never have been due, and for work that only the finding's own suggestion
+// does, such as an upstream job's gap.
+func supersededWithoutOwnRun(f *Facts, s story) bool {
 	reason := s.tick.reason
 	switch {
 	case !f.superseded(), s.tick.irreplaceable:
@@ -207,16 +213,16 @@ func supersededUndone(f *Facts, s story) bool {
 		return false
 	case reason == Gap && f.Spec.After != "": // later runs do not cover an upstream gap
 		return false
-	case reason == Covered: // only a later tick ran
+	case reason == Covered: // Ran counts this reason, but only a later tick ran
 		return true
-	default:
+	default: // true unless the reason is Completed, Running or Continued
 		return !reason.Ran()
 	}
 }
 
 // closedOrCovered reports whether an operator has closed the tick, or a later run has done its work.
 func closedOrCovered(f *Facts, s story) bool {
-	covered := supersededUndone(f, s) && coveredBy(f) != ""
+	covered := supersededWithoutOwnRun(f, s) && coveringRunText(f) != ""
 	return tickClosure(f) != nil || covered
 }
 
@@ -231,10 +237,14 @@ func tickClosure(f *Facts) *health.Closure {
 }
 
 // tickVerdict returns the advice for a tick that needs no command. It says "Nothing to do" only if the whole
-// job needs no action, and "Nothing to do for that tick" if other work remains.
+// job needs no action, and "Nothing to do for that tick" if other work remains. It adds who closed the tick, or
+// which run covered it.
+//
+// Three cases get another sentence: the tick's rerun is unfinished, its finding has its own advice, or the list
+// still has an entry for it.
 func tickVerdict(f *Facts, s story) string {
 	nothing := "Nothing to do for that tick"
-	if nothingToDo(f) {
+	if jobNeedsNothing(f) {
 		nothing = "Nothing to do"
 	}
 	closure := tickClosure(f)
@@ -244,7 +254,7 @@ func tickVerdict(f *Facts, s story) string {
 	case closure != nil:
 		return fmt.Sprintf("%s: %s closed it at %s (%s).", nothing, closure.By, f.words.Time(closure.At), closure.Reason)
 	case closedOrCovered(f, s): // covered, because the tick is not closed
-		return fmt.Sprintf("%s: %s covered this tick.", nothing, coveredBy(f))
+		return fmt.Sprintf("%s: %s covered this tick.", nothing, coveringRunText(f))
 	case s.tick.next.Text != "":
 		return s.tick.next.Text
 	case f.tickListed():
@@ -253,10 +263,10 @@ func tickVerdict(f *Facts, s story) string {
 	return nothing + "."
 }
 
-// nothingToDo reports whether the whole job needs no action: it is enabled, needs no attention, and has no
+// jobNeedsNothing reports whether the whole job needs no action: it is enabled, needs no attention, and has no
 // unfinished work or rerun. A failed manual request, a dead holder or a failed last run also needs action,
 // unless an operator has closed the incident.
-func nothingToDo(f *Facts) bool {
+func jobNeedsNothing(f *Facts) bool {
 	failed := f.FailedRequest != nil || f.awaitsTakeover() || failedSinceTick(f)
 	failureOpen := failed && f.Health.Closed == nil
 	if f.Disabled || failureOpen || f.rerunUnfinished() {
@@ -266,14 +276,16 @@ func nothingToDo(f *Facts) bool {
 }
 
 // failedSinceTick reports whether the job's last run started after the tick was due, and neither completed nor
-// continued. That run may belong to any tick.
+// continued. That run may belong to any tick. It is false if there is no tick or no such run.
 func failedSinceTick(f *Facts) bool {
-	return lastFailure(f, Completed) != "" // with Completed, lastFailure includes this tick's own run
+	return lastFailureText(f, Completed) != "" // with Completed, lastFailureText includes this tick's own run
 }
 
-// withLogCheck usually returns only the step, unchanged. If the step runs a due tick of an adopted function
-// and that tick has no record, the function may have run it without the lock. The step's text then tells the
-// operator to check the log first. A step that closes the tick follows, if the list has one.
+// withLogCheck keeps an operator from repeating work that left no record. An adopted function may have run a
+// due tick without the lock. If the step runs such a tick, its text tells the operator to check the log first,
+// and a step that closes the tick follows, if the list has one.
+//
+// Any other step is returned alone and unchanged.
 func withLogCheck(f *Facts, s story, step Step) []Step {
 	mayHaveRunUnlocked := f.Adopted() && f.Due && f.unrecorded() && s.tick.reason != Gap
 	if !mayHaveRunUnlocked || step.Command.effect != runs {

@@ -33,7 +33,7 @@ func (c Command) exists() bool { return c.line != "" }
 // introduce returns a step that shows the text, and then the command.
 func (c Command) introduce(text string) Step { return Step{Text: text, Command: c} }
 
-// command builds a solotick command for this job.
+// command builds a solotick command for this job, as in `solotick VERB JOB FLAGS`. Its effect is unrelated.
 func (f *Facts) command(verb string, flags ...string) Command {
 	return Command{line: f.FormatCommand(append([]string{verb, f.Spec.Name}, flags...)...)}
 }
@@ -67,7 +67,8 @@ func (f *Facts) run(tick time.Time, flags ...string) Command {
 	return Command{line: line, effect: runs, tick: tick}
 }
 
-// runTick builds a command that runs the tick, unless it is completed by then.
+// runTick builds `solotick run JOB --tick TICK`, which does nothing if the tick is completed by then. See
+// [Facts.run] and [Facts.tickFlags] for the cases that use exec or omit the tick.
 func (f *Facts) runTick() Command { return f.run(f.Tick, f.tickFlags()...) }
 
 // forceTick builds a command that runs even a completed tick. It omits --force for a job without ticks or

@@ -25,8 +25,9 @@ func coverageOf(f *Facts) (c coverage) {
 		case events.RunEnded:
 			tick := cmp.Or(event.RunsTick, event.Tick) // RunsTick is set if the run processed another tick than its own
 			unknownInterval := event.Forced && event.Since.IsZero()
-			if event.Outcome != string(singleton.Completed) || tick.Before(f.Tick) || unknownInterval {
-				continue
+			earlierTick := tick.Before(f.Tick)
+			if event.Outcome != string(singleton.Completed) || earlierTick || unknownInterval {
+				continue // this run proves nothing about the tick
 			}
 			intervalStart := event.Since
 			if intervalStart.Before(f.Tick) { // the run's interval includes the tick
@@ -40,6 +41,7 @@ func coverageOf(f *Facts) (c coverage) {
 			}
 		}
 	}
+	// No recorded run covered the tick. The history may be incomplete, so use the lock item too.
 	if c.gap == nil && f.InStoredGap() {
 		c.gap = &events.Gap{From: f.State.Gap.From, To: f.State.Gap.To}
 	}
@@ -50,9 +52,11 @@ func coverageOf(f *Facts) (c coverage) {
 }
 
 // caughtUpUnrecorded reports whether a run that is missing from the history must have processed the tick. A
-// completed run always catches up as far back as CatchUp allows, so that is true for a tick within that limit
-// of the last completed tick. Without a limit, it is also true if no recorded interval starts after the tick,
-// in which case nextStart is zero.
+// completed run always catches up as far back as CatchUp allows. For example, if CatchUp is one hour and the
+// last completed tick is 12:00, the result is true for every tick after 11:00.
+//
+// Without a limit, it is also true if nextStart is zero, which means that no recorded interval starts after
+// the tick.
 func caughtUpUnrecorded(f *Facts, nextStart time.Time) bool {
 	limit := f.Spec.WithDefaults().CatchUp
 	unlimited := limit == 0 && nextStart.IsZero()
@@ -60,9 +64,9 @@ func caughtUpUnrecorded(f *Facts, nextStart time.Time) bool {
 	return unlimited || withinLimit
 }
 
-// coveredBy describes the later run that did the tick's work, as in "the run for tick T". It returns "" if no
+// coveringRunText describes the later run that did the tick's work, as in "the run for tick T". It returns "" if no
 // run did, or if the job does not catch up.
-func coveredBy(f *Facts) string {
+func coveringRunText(f *Facts) string {
 	if !f.CatchesUp() {
 		return ""
 	}
@@ -70,13 +74,15 @@ func coveredBy(f *Facts) string {
 }
 
 // supersededReason returns the reason code of a tick that had not run when a later tick completed: Covered if
-// a later run did its work, Gap if it is in a gap, and otherwise Unknown. It is also Covered if the lock item
-// does not show the later tick.
+// a later run did its work, Gap if it is in a gap, and otherwise Unknown. A job that does not catch up has
+// neither coverage nor gaps, so it gets Unknown.
+//
+// For any job, the code is Covered if the lock item does not show the later tick.
 func supersededReason(f *Facts) Reason {
 	switch {
 	case !f.superseded(): // only the run's outcome shows the later tick
 		return Covered
-	case coveredBy(f) != "":
+	case coveringRunText(f) != "":
 		return Covered
 	case f.CatchesUp() && coverageOf(f).gap != nil:
 		return Gap
@@ -105,9 +111,8 @@ func skippedByOperator(f *Facts) *finding {
 	if gap == nil {
 		return nil
 	}
-	// The event of a gap from --skip has the gap's end as its tick. Any other gap is attributed to the
-	// CatchUp limit, but only if a later tick has completed, because that limit needs a later run.
-	recordedAsSkip := gap.Tick.Equal(gap.To)
+	recordedAsSkip := gap.Tick.Equal(gap.To) // only --skip records a gap's end as the event's tick
+	// The CatchUp limit needs a later run, so without a later completed tick, any gap is an operator's.
 	causedByCatchUp := !recordedAsSkip && f.superseded()
 	if causedByCatchUp {
 		return nil
@@ -134,7 +139,7 @@ func gapAdvice(f *Facts, gap *events.Gap) string {
 // says whether that tick will catch up on the work.
 func catchUpAdvice(f *Facts) string {
 	switch {
-	case f.Tick.IsZero():
+	case f.Tick.IsZero(): // there is no interval to cover
 		return "To run it again:"
 	case f.Disabled: // there is no next tick
 		return "To run it now:"

@@ -18,7 +18,8 @@ type position struct {
 	cursor  string
 	flags   []string // select this cursor in `solotick progress`
 	restart Command
-	// ownsLastRun reports whether the lock's last run was for this work.
+	// ownsLastRun reports whether the lock's last run was for this work. The job's tick and a rerun share
+	// one lock, so only one of them owns that run.
 	ownsLastRun bool
 }
 
@@ -28,7 +29,7 @@ func (p position) edit(f *Facts, cursor string) Command {
 }
 
 // unfinishedPositions returns the cursors of the unfinished tick, of its unfinished partitions and of an
-// unfinished rerun.
+// unfinished rerun, in that order. It returns nil if nothing is unfinished.
 func unfinishedPositions(f *Facts) (all []position) {
 	state := f.State
 	rerunUnfinished := state.Rerun != nil && !state.Rerun.Done
@@ -69,7 +70,8 @@ func isHandlerCursor(cursor string) bool {
 	return cursor != "" && !itemloop.IsMark(cursor) && !isItemCursor
 }
 
-// cursorNotes describes the job's cursor, each cursor that marks the end of a loop, and an unfinished rerun.
+// cursorNotes returns a note for the cursor of the job's unfinished tick, for each cursor that marks the end of
+// a loop, and for an unfinished rerun. A mark is not a position, so it gets an explanation instead of a quote.
 func cursorNotes(f *Facts) (notes []string) {
 	lock := f.State
 	unfinished := lock.Cursor != "" && lock.CursorTick.After(lock.Tick)
@@ -79,11 +81,12 @@ func cursorNotes(f *Facts) (notes []string) {
 	for _, work := range unfinishedPositions(f) {
 		intro := work.subject + ": " + health.LoopState(work.cursor) + ". "
 		switch {
-		case itemloop.IsFinished(work.cursor):
+		case itemloop.IsFinished(work.cursor): // the loop has ended, but the code after it has not
 			notes = append(notes, intro+"Do not clear the cursor, because the whole loop would run again.")
 		case itemloop.IsRefused(work.cursor): // the handler tried to start a second loop
 			notes = append(notes, intro+"The handler has two loops, or a retry wrapper that called the finished loop again. "+
 				"First deploy a handler with one loop over all sources, and retry only the code after the loop. A second loop can move to a job with After.")
+		default: // an ordinary cursor needs no explanation
 		}
 	}
 	if text, _ := f.words.Rerun(f.State, f.Now); text != "" {
@@ -106,8 +109,8 @@ func moveCursor(f *Facts) []Step {
 	if !cursorTickUnfinished || !isHandlerCursor(lock.Cursor) {
 		return nil
 	}
-	failed := lock.Prev != nil && (Reason(lock.Prev.Outcome) == Failed || Reason(lock.Prev.Outcome) == Released)
-	idleAfterFailure := !lock.Held() && failed
+	failedOrReleased := lock.Prev != nil && (Reason(lock.Prev.Outcome) == Failed || Reason(lock.Prev.Outcome) == Released)
+	idleAfterFailure := !lock.Held() && failedOrReleased
 	if !f.holderDied() && !idleAfterFailure {
 		return nil
 	}
@@ -117,18 +120,19 @@ func moveCursor(f *Facts) []Step {
 // acceptOrRestartLoops returns two alternative remedies for each position at which the handler was refused a
 // second loop, or nil if there is none.
 func acceptOrRestartLoops(f *Facts) (steps []Step) {
-	for _, p := range unfinishedPositions(f) {
-		if itemloop.IsRefused(p.cursor) {
+	for _, work := range unfinishedPositions(f) {
+		if itemloop.IsRefused(work.cursor) {
 			steps = append(steps,
-				p.restart.introduce("If the new loop covers all sources, restart it, which repeats the pages of the first loop:"),
-				p.edit(f, itemloop.Finished).introduce("If the new handler has only the first loop, accept that loop as finished:"))
+				work.restart.introduce("If the new loop covers all sources, restart it, which repeats the pages of the first loop:"),
+				work.edit(f, itemloop.Finished).introduce("If the new handler has only the first loop, accept that loop as finished:"))
 		}
 	}
 	return steps
 }
 
 // skipFailedItems returns a step that skips each item at which the job or a partition failed. If the loop
-// skipped items just before that item, a step that moves the cursor back to them comes first.
+// skipped items just before that item, a step that moves the cursor back to them comes first, unless the list
+// has pages or the lock is held.
 func skipFailedItems(f *Facts) (steps []Step) {
 	for _, item := range health.FailedItems(f.State, f.Now) {
 		subject := "every run"
@@ -140,8 +144,10 @@ func skipFailedItems(f *Facts) (steps []Step) {
 		if !item.Rerun.IsZero() { // the item failed in a forced rerun, which has a separate cursor
 			lock.Cursor = lock.Rerun.Cursor // lock is a copy
 		}
-		cursor, _ := itemloop.Parse(lock.Cursor)               // a failed item implies the cursor of an item loop
-		if cursor.Skips > 0 && !cursor.Paged && !lock.Held() { // --set-cursor rejects a held lock
+		cursor, _ := itemloop.Parse(lock.Cursor) // a failed item implies the cursor of an item loop
+		followsSkippedItems := cursor.Skips > 0
+		// The rewind is only for a list without pages, and its --set-cursor rejects a held lock.
+		if followsSkippedItems && !cursor.Paged && !lock.Held() {
 			steps = append(steps, rewindBeforeSkips(f, item, cursor))
 		}
 		text := fmt.Sprintf("If %s fails at item %s, and the item is the cause, skip it:", subject, show.Quote(item.Key))
@@ -171,9 +177,9 @@ func unblockLists(f *Facts) (steps []Step) {
 	for _, work := range unfinishedPositions(f) {
 		cursor, err := itemloop.Parse(work.cursor)
 		run := work.lock.Prev
-		failed := !work.lock.Held() && run != nil && Reason(run.Outcome) == Failed
+		idleAfterFailure := !work.lock.Held() && run != nil && Reason(run.Outcome) == Failed
 		noItemLoop := err != nil || work.cursor == ""
-		if noItemLoop || !work.ownsLastRun || !failed {
+		if noItemLoop || !work.ownsLastRun || !idleAfterFailure {
 			continue
 		}
 		switch {

@@ -28,7 +28,7 @@ type topic uint
 
 const (
 	failedRequest    topic = 1 << iota // Facts.FailedRequest
-	lastRunFailed                      // see lastFailure
+	lastRunFailed                      // see lastFailureText
 	wholeError                         // Facts.WholeError
 	jobFailing                         // Report.Failure
 	jobOverdue                         // Report.Overdue
@@ -51,7 +51,8 @@ func (s story) says(t topic) bool { return (s.tick.says|s.lead.says)&t != 0 }
 // leadsWithTick reports whether the main text is about the tick.
 func (s story) leadsWithTick() bool { return s.lead == s.tick }
 
-// Decide explains the tick that the facts describe.
+// Decide explains the tick that the facts describe. The diagnosis always has a reason, a text and a next step,
+// but that step may have no command. Decide does not change the caller's facts.
 func Decide(facts Facts) Diagnosis {
 	f := &facts
 	f.Zone = cmp.Or(f.Zone, time.UTC)
@@ -115,8 +116,8 @@ func explainTick(f *Facts) *finding {
 	return neverRun(f)
 }
 
-// ifTickKnown returns a rule that applies only if the tick is known. Without a tick, the job's current state
-// matters more than its last run.
+// ifTickKnown wraps a rule so that it returns nil if f.Tick is zero. Without a tick, the job's current state,
+// such as a pause, must come before the rules about its last run.
 func ifTickKnown(rule func(*Facts) *finding) func(*Facts) *finding {
 	return func(f *Facts) *finding {
 		if f.Tick.IsZero() {
@@ -134,7 +135,7 @@ func lostJob(f *Facts, tick *finding) *finding {
 		return nil
 	}
 	lost := &finding{reason: Disabled, text: f.Spec.Name + ": " + f.Lost + "."}
-	if !f.Latest {
+	if !f.Latest { // the operator asked about one tick
 		lost.reason = tick.reason
 	}
 	lost.next.Text = "Restore the trigger. No command can run the job until then."
@@ -151,6 +152,8 @@ func lostJob(f *Facts, tick *finding) *finding {
 // obstacle returns the main finding for a deployment that keeps the job from running or continuing, because
 // advice about the tick would have no effect. It returns nil if there is no such problem, or if the tick is
 // running, blocked or paused.
+//
+// The finding's reason is always Blocked, and its suggestion is to check the deployment. Only its text varies.
 func obstacle(f *Facts, tick *finding) *finding {
 	tickUncompleted := f.afterCompletedTick()
 	found := &finding{reason: Blocked, next: f.inspect().introduce("After you correct the deployment, check it:"), says: jobFailing}
@@ -164,7 +167,7 @@ func obstacle(f *Facts, tick *finding) *finding {
 		found.says = notContinued
 	case tickUncompleted && f.Health.Obstacle != "": // the observer cannot invoke the job
 		found.text = fmt.Sprintf("%s is unfinished: %s.", f.jobAndTick(), f.Health.Obstacle)
-	case f.Latest && failsUnproven(f): // a manual run could repeat the work
+	case f.Latest && failsWithLockUnproven(f): // a manual run could repeat the work
 		found.text = fmt.Sprintf("%s is failing: %s.", f.Spec.Name, f.Health.Failure)
 	default:
 		return nil
@@ -172,18 +175,19 @@ func obstacle(f *Facts, tick *finding) *finding {
 	return found
 }
 
-// failsUnproven reports whether a long job is failing because its code may take no lock. It is false if a run
+// failsWithLockUnproven reports whether a long job is failing because its code may take no lock. It is false if a run
 // has failed, because that run explains the failure.
-func failsUnproven(f *Facts) bool {
+func failsWithLockUnproven(f *Facts) bool {
 	failing := f.Spec.FinishWithin > 0 && f.Health.Failure != ""
+	// Unproven means that neither the configuration nor a run since the last deployment shows a use of the lock.
 	return failing && health.Unproven(f.Job, f.State) && !health.Failed(f.State, f.Now)
 }
 
 // laterFailure returns the main finding for a crash or failure that followed the completed tick, such as a
 // failed forced rerun. The reason code still describes the tick.
 //
-// It returns nil if there is no such failure, if the operator asked about a specific time, if the tick is in a
-// gap, or if an operator has closed the incident.
+// It returns nil if there is no such failure, or if a newer run is in progress. It also returns nil if the
+// operator asked about a specific time, if the tick is in a gap, or if an operator has closed the incident.
 func laterFailure(f *Facts, tick *finding) *finding {
 	tickCompleted := !f.Tick.IsZero() && !f.State.Tick.Before(f.Tick)
 	incidentClosed := f.Health.Closed != nil
@@ -194,7 +198,7 @@ func laterFailure(f *Facts, tick *finding) *finding {
 		dead := holdsLock(f.forRun(f.State.Run)) // the finding about the dead run's own tick
 		return &finding{reason: tick.reason, text: dead.text, next: dead.next}
 	}
-	text := lastFailure(f, tick.reason)
+	text := lastFailureText(f, tick.reason)
 	if text == "" || f.State.Held() { // no run has failed, or a newer run is in progress
 		return nil
 	}
@@ -215,8 +219,9 @@ func outageCause(f *Facts, s story) string {
 	return fmt.Sprintf(" The lock table %s was failing at %s, and no run starts without its lock.", installation.Name, f.words.Time(f.TableFailed))
 }
 
-// droppedByOutage reports whether the lock table was failing, and no run of the tick acquired the lock.
-func droppedByOutage(f *Facts) bool { return !f.TableFailed.IsZero() && f.neverLocked() }
+// droppedByOutage reports whether the lock table was failing when the tick was delivered, and no run of the
+// tick acquired the lock. It is true only for a discovered job that was not renamed.
+func droppedByOutage(f *Facts) bool { return !f.TableFailed.IsZero() && f.outageCouldExplain() }
 
 // sentence capitalizes an ASCII phrase, which must not be empty, and adds a period.
 func sentence(phrase string) string { return strings.ToUpper(phrase[:1]) + phrase[1:] + "." }

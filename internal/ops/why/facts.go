@@ -14,8 +14,8 @@ import (
 )
 
 // Remember adds r, a run recorded in the lock item, to f.Runs, because the run's history event may be late or
-// lost. It adds a RunEnded if the run has ended, and otherwise a RunStarted, in place of the run's older start
-// event.
+// lost. It adds a RunEnded if the run has ended, and otherwise a RunStarted. If f.Runs has an older start event
+// of that run, the new event replaces it. The runs stay sorted, newest first.
 //
 // It ignores r if r is nil or belongs to another tick, or if f.Runs has an event of that run that is at least
 // as recent.
@@ -78,9 +78,11 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 	if coveredByLastRun { // a manual tick did the work
 		return lock.Tick
 	}
+	// The last candidate is the tick of the last run, if that run left it unfinished.
 	lastCompleted := !last.Tick.After(lock.Tick)
+	alreadyDiagnosed := last.Tick.Equal(f.Tick)
 	lastRunning := f.holderAlive()
-	if lastCompleted || last.Tick.Equal(f.Tick) || lastRunning {
+	if lastCompleted || alreadyDiagnosed || lastRunning {
 		return time.Time{}
 	}
 	if f.mattersLessThan(last, diagnosis.Reason) {
@@ -90,7 +92,8 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 }
 
 // mattersLessThan reports whether f.Tick, which has the given reason code, explains the job's state less well
-// than a run that has left another tick unfinished.
+// than a run that has left another tick unfinished. That is true if the run's tick is newer, if f.Tick needs
+// nothing yet, or if f.Tick has no run and the other run started at or after it.
 func (f *Facts) mattersLessThan(run *control.Record, reason Reason) bool {
 	switch {
 	case run.Tick.After(f.Tick): // the unfinished tick is newer
@@ -137,14 +140,14 @@ func (f *Facts) jobAndTick() string {
 // hasFunction reports whether the job has a known Lambda function.
 func (f *Facts) hasFunction() bool { return f.Function != "" }
 
-// superseded reports whether a run of a later tick has completed.
+// superseded reports whether a run of a later tick has completed. It is false if there is no tick.
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
 
 // afterCompletedTick reports whether the tick is later than the lock item's last completed tick.
 func (f *Facts) afterCompletedTick() bool { return f.Tick.After(f.State.Tick) }
 
-// withinCatchUp reports whether the tick is recent enough for the CatchUp limit of the next run. It is true
-// for every tick if that limit cuts off no work, because NextSince is then zero.
+// withinCatchUp reports whether the tick is recent enough for the CatchUp limit of the next run. If that limit
+// cuts off no work, NextSince is zero, so the result is true for every tick except the zero time.
 func (f *Facts) withinCatchUp() bool { return f.Tick.After(f.NextSince) }
 
 // tickListed reports whether the job's unfinished work has an entry for the tick.
@@ -165,7 +168,8 @@ func (f *Facts) holderAlive() bool { return f.State.Held() && !f.holderDied() }
 // rerunUnfinished reports whether a forced rerun is running, or waits for an operator to resume it.
 func (f *Facts) rerunUnfinished() bool { return f.State.Rerun != nil && !f.State.Rerun.Done }
 
-// holderDied reports whether the run that holds the lock has died, or seems to.
+// holderDied reports whether the run that holds the lock is known to have died (f.Dead), or has missed a
+// heartbeat. It is false if the lock is free.
 func (f *Facts) holderDied() bool {
 	return f.State.Held() && (f.Dead || health.Holder(f.State, f.Now) == phase.Dead)
 }
@@ -192,8 +196,9 @@ func (f *Facts) predatesAdoption() bool {
 	return f.unrecorded() && mayPrecedeAdoption
 }
 
-// wasJobAtTick reports whether the records prove that the function was a job before the tick: its last
-// completed tick is earlier. Without a completed tick, the last run's tick or a run in the history counts.
+// wasJobAtTick reports whether the records prove that the function was a job before the tick. The proof is an
+// earlier tick in the history, or an earlier last completed tick. If no tick has completed, the tick of the
+// last run counts instead.
 func (f *Facts) wasJobAtTick() bool {
 	if f.RanEarlier { // the history has a run of an earlier tick
 		return true
@@ -202,11 +207,12 @@ func (f *Facts) wasJobAtTick() bool {
 	return !recordedTick.IsZero() && recordedTick.Before(f.Tick)
 }
 
-// neverLocked reports whether no run of a discovered job's tick acquired the lock, so that an outage of the
-// installation's table can explain it. It is false for a job that may have been renamed.
-func (f *Facts) neverLocked() bool {
-	locked := slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().Token > 0 })
-	return f.discovered() && !f.mayBeRenamed() && !locked
+// outageCouldExplain reports whether an outage of the installation's table could explain the tick, because none of its
+// runs acquired the lock. It is false for a job from a stack's manifest, and for a job that may have been renamed.
+func (f *Facts) outageCouldExplain() bool {
+	gotFencingToken := func(run events.Detail) bool { return run.About().Token > 0 }
+	acquiredLock := slices.ContainsFunc(f.Runs, gotFencingToken)
+	return f.discovered() && !f.mayBeRenamed() && !acquiredLock
 }
 
 // completedRun returns the newest run that completed the tick.
@@ -235,22 +241,21 @@ func (f *Facts) mostRelevantRun() (fallback events.Detail) {
 	return fallback
 }
 
-// errorOf returns a run's error, in full if possible. The lock item shortens errors, and the history's
-// complete copy, WholeError, is known for only one run: [Facts.lastRunOfWorst]. Any other run gets its own
-// r.Err. Runs are compared by pointer, so r must come from f.State and not be a copy.
+// errorOf returns f.WholeError if that is the complete copy of r's error, and otherwise r.Err, which the lock
+// item may have shortened. Runs are compared by pointer, so r must come from f.State and not be a copy.
 func (f *Facts) errorOf(r *control.Record) string {
-	if !f.hasWholeError() || r != f.lastRunOfWorst() {
+	if !f.hasWholeError() || r != f.runOfWholeError() {
 		return r.Err
 	}
 	return f.WholeError
 }
 
-// lastRunOfWorst returns the previous run of the job, or of the partition that best explains why the tick is
-// unfinished. It is nil if there is no such run. WholeError belongs to this run.
-func (f *Facts) lastRunOfWorst() *control.Record { return health.Worst(f.State, f.Now).State.Prev }
+// runOfWholeError returns the run that WholeError belongs to, or nil if there is no such run. That is the job's
+// previous run, or, if partitions are unfinished, the previous run of the partition that is failing worst.
+func (f *Facts) runOfWholeError() *control.Record { return health.Worst(f.State, f.Now).State.Prev }
 
-// hasWholeError reports whether the history has a copy of the last run's error, and has not cut off its end,
-// which may be the cause.
+// hasWholeError reports whether the history has a complete copy of the last run's error. A copy that ends with
+// "…" was cut off, and may lack the cause.
 func (f *Facts) hasWholeError() bool {
 	return f.WholeError != "" && !strings.HasSuffix(f.WholeError, "…")
 }

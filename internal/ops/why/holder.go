@@ -28,10 +28,10 @@ func holdsLock(f *Facts) *finding {
 	holder := f.words.Holder(lock)
 	heartbeat := show.Ago(f.Now, lock.Renewed)
 	switch {
-	case f.holderDied():
+	case f.holderDied(): // a crash is confirmed, or a heartbeat is missing
 		return &finding{
 			reason: DeadHolder, text: fmt.Sprintf("The run of %s %s: the lock is held by %s, last heartbeat %s.", f.jobAndTick(), deathPhrase(f), holder, heartbeat),
-			next: awaitTakeover(f),
+			next: deadHolderStep(f),
 		}
 	case health.Holder(lock, f.Now) == phase.Unknown:
 		return &finding{
@@ -62,7 +62,8 @@ func deathPhrase(f *Facts) string {
 }
 
 // canTakeOver reports whether a new run can take over from a crashed holder within maxWait. A
-// takeover waits for one full lease, so the lease must also fit in the function's timeout.
+// takeover waits for one full lease, so the lease and the run's safety margins must also fit in the function's
+// timeout.
 func canTakeOver(f *Facts) bool {
 	spec := f.Spec.WithDefaults()
 	lease := f.State.Lease
@@ -71,14 +72,15 @@ func canTakeOver(f *Facts) bool {
 	return lease <= maxWait && fitsTimeout
 }
 
-// awaitTakeover explains how to recover a dead holder's lock: with a new run if that can take over soon, and
+// deadHolderStep explains how to recover a dead holder's lock: with a new run if that can take over soon, and
 // otherwise with a manual release.
-func awaitTakeover(f *Facts) Step {
+func deadHolderStep(f *Facts) Step {
 	lease := f.State.Lease
 	if !canTakeOver(f) {
 		flags := []string{"--reason", "..."}
 		// Without --force, `solotick release` fails if the last heartbeat is recent.
-		if health.Holder(f.State, f.Now) != phase.Dead {
+		heartbeatMissing := health.Holder(f.State, f.Now) == phase.Dead
+		if !heartbeatMissing {
 			flags = append(flags, "--force")
 		}
 		text := fmt.Sprintf("A takeover must wait for a full lease (%s). If you are sure that the holder is dead, release the lock:", show.Span(lease))
@@ -110,7 +112,7 @@ func queued(f *Facts) *finding {
 	}
 	text := fmt.Sprintf("%s is queued until the current run ends: the lock is held by %s", f.jobAndTick(), f.words.Holder(lock))
 	if f.holderDied() {
-		return &finding{reason: Queued, text: text + ", last heartbeat " + show.Ago(f.Now, lock.Renewed) + ".", next: awaitTakeover(f)}
+		return &finding{reason: Queued, text: text + ", last heartbeat " + show.Ago(f.Now, lock.Renewed) + ".", next: deadHolderStep(f)}
 	}
 	return &finding{reason: Queued, text: text + ".", next: f.watch().introduce(waitOrWatch)}
 }
@@ -141,12 +143,12 @@ func paused(f *Facts) *finding {
 	if pause != nil {
 		because = "the job is paused " + f.words.Pause(*pause)
 	}
-	return &finding{reason: Paused, text: fmt.Sprintf("%s cannot run because %s.", f.jobAndTick(), because), next: endOfPause(f)}
+	return &finding{reason: Paused, text: fmt.Sprintf("%s cannot run because %s.", f.jobAndTick(), because), next: resumeStep(f)}
 }
 
-// endOfPause returns the step that resumes the paused job. Its text says when the pause expires, and which
+// resumeStep returns the step that resumes the paused job. Its text says when the pause expires, and which
 // missed work then runs. If the pause record is invalid, the step overwrites that record instead.
-func endOfPause(f *Facts) Step {
+func resumeStep(f *Facts) Step {
 	pause := f.State.Paused
 	if pause == nil {
 		return f.commandWithReason("pause").introduce("Pause the job again to overwrite the invalid pause record, then resume the job:")

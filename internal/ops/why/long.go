@@ -20,7 +20,8 @@ func unfinishedLongTick(f *Facts) *finding {
 	}
 	startedTick := f.forRun(&control.Record{Tick: chain.Tick}) // the same facts, about the unfinished tick
 	found := explainChain(startedTick)
-	if f.Tick.After(chain.Tick) {
+	waitsForStartedTick := f.Tick.After(chain.Tick)
+	if waitsForStartedTick {
 		found.reason = Queued
 		found.text = f.jobAndTick() + " is waiting for an earlier tick. " + found.text
 	}
@@ -32,7 +33,8 @@ func unfinishedLongTick(f *Facts) *finding {
 // progress.
 func explainChain(f *Facts) *finding {
 	failure := failedAttempt(f)
-	halt := halted(f, failure != nil)
+	failing := failure != nil
+	halt := halted(f, failing)
 	switch {
 	case halt != nil && failure != nil:
 		halt.notes = []string{failure.text}
@@ -56,7 +58,7 @@ func explainChain(f *Facts) *finding {
 // the wait.
 func halted(f *Facts, failing bool) *finding {
 	lock := f.State
-	report := lockReport(f) // a started tick depends only on the lock
+	report := lockOnlyReport(f) // a started tick depends only on the lock
 	waitEnd := health.WaitUntil(lock, f.Now)
 	halt := func(reason Reason, text string, next Step) *finding {
 		return &finding{reason: reason, text: f.jobAndTick() + " " + text + ".", next: next}
@@ -71,15 +73,15 @@ func halted(f *Facts, failing bool) *finding {
 		return halt(Blocked, "has unfinished partitions, but the job no longer sets Partitions",
 			skip.introduce("Deploy the job with Partitions until the tick is completed, or skip the tick:"))
 	case f.jobPaused() && lock.Paused != nil:
-		return halt(Paused, "is suspended because the job is paused "+f.words.Pause(*lock.Paused), endOfPause(f))
+		return halt(Paused, "is suspended because the job is paused "+f.words.Pause(*lock.Paused), resumeStep(f))
 	case f.jobPaused():
-		return halt(Paused, "is suspended because the job is paused", endOfPause(f))
-	case chain.StoppedBy != "" && f.Disabled:
+		return halt(Paused, "is suspended because the job is paused", resumeStep(f))
+	case chain.StoppedBy != "" && f.Disabled: // no next tick will continue the work
 		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("To continue:"))
 	case chain.StoppedBy != "":
 		return halt(Stopped, "was stopped by "+chain.StoppedBy, resume.introduce("The work continues at the next tick. To continue now:"))
 	case !report.Overdue.IsZero(): // the tick has missed its deadline
-		found := halt(Overdue, "is overdue: "+report.Cause, afterDeadline(f, report, failing))
+		found := halt(Overdue, "is overdue: "+report.Cause, stepAfterDeadline(f, report, failing))
 		found.says = jobFailing // the cause includes the failure
 		return found
 	case failing: // the failure explains any wait
@@ -95,9 +97,10 @@ func halted(f *Facts, failing bool) *finding {
 	return halt(Continued, "is waiting: "+show.Wait(waitEnd, f.Zone), resume.introduce(text))
 }
 
-// afterDeadline returns the next step for an overdue tick. That is a resume, unless the tick is still being
-// continued without failures. Its loop may then never end, so the step is a pause.
-func afterDeadline(f *Facts, report health.Report, failing bool) Step {
+// stepAfterDeadline returns the next step for an overdue tick. The step is usually `solotick resume`. It is
+// `solotick pause` if the observer keeps continuing the tick without failures or waits, because the tick's loop
+// may then never end.
+func stepAfterDeadline(f *Facts, report health.Report, failing bool) Step {
 	newDeadline := f.command("resume").introduce("To continue now, with a new deadline:")
 	switch {
 	case failing: // only a new deadline helps
@@ -110,7 +113,9 @@ func afterDeadline(f *Facts, report health.Report, failing bool) Step {
 	return newDeadline
 }
 
-// failedAttempt diagnoses the failure of the job or of its worst partition. It returns nil if neither is failing.
+// failedAttempt diagnoses a long job whose latest attempt died, failed or never started, as in "JOB tick T:
+// partition 2 has died." If partitions are unfinished, it describes the worst of them. It always suggests
+// `solotick resume`, and returns nil if nothing has failed.
 func failedAttempt(f *Facts) *finding {
 	worst := health.Worst(f.State, f.Now)
 	lock := worst.State
@@ -124,7 +129,7 @@ func failedAttempt(f *Facts) *finding {
 	case failed && lock.Held(): // for a held lock, a failure means missed heartbeats
 		found.reason = DeadHolder
 		failure = show.Failure(lock, f.Now)
-	case failed:
+	case failed: // the lock is free, and its previous run failed
 		run := *lock.Prev // a copy, which gets the whole error
 		run.Err = f.errorOf(lock.Prev)
 		lock.Prev = &run

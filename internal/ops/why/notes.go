@@ -48,9 +48,9 @@ func runNotes(f *Facts, s story) (notes []string) {
 		notes = append(notes, manualRunNote(f, request))
 	}
 	if f.FailedRequest != nil && !s.says(failedRequest) {
-		notes = append(notes, requestFailure(f, f.FailedRequest))
+		notes = append(notes, requestFailureText(f, f.FailedRequest))
 	}
-	if failure := lastFailure(f, s.tick.reason); failure != "" && !s.says(lastRunFailed) {
+	if failure := lastFailureText(f, s.tick.reason); failure != "" && !s.says(lastRunFailed) {
 		notes = append(notes, failure)
 	}
 	return notes
@@ -66,7 +66,9 @@ func manualRunNote(f *Facts, request *events.ControlChanged) string {
 	if request.Why != "" {
 		note += ": " + request.Why
 	}
-	if outcome := manualOutcome(f, request); outcome.Err() { // the outcome is an error
+	outcome := manualOutcome(f, request)
+	runFailed := outcome.Err()
+	if runFailed {
 		verb, _ := f.words.Outcome(singleton.Result{Outcome: outcome})
 		note += ". That run " + verb
 	}
@@ -127,14 +129,15 @@ func disabledNote(f *Facts, reason Reason) []string {
 	// The main text names the schedule only if its reason is Disabled. Even then, the text for an adopted
 	// function says only that no run is recorded.
 	scheduleUnmentioned := reason != Disabled || f.Adopted()
+	hasSchedule := f.Spec.After == "" // a job with After starts after its upstream jobs instead
 	switch {
 	case !f.Disabled, f.Lost != "":
 		return nil
 	case f.OutsideDates:
 		return []string{"The schedule is outside its start and end dates, so no tick is due."}
-	case f.Spec.After != "" && reason != Disabled:
+	case !hasSchedule && reason != Disabled:
 		return []string{"The job is disabled, so no further ticks will run."}
-	case f.Spec.After == "" && scheduleUnmentioned:
+	case hasSchedule && scheduleUnmentioned:
 		return []string{"The schedule " + show.Disabled(f.Health.Off) + ", so no further ticks will run."}
 	}
 	return nil
@@ -158,14 +161,15 @@ func pauseNote(f *Facts, reason Reason) []string {
 // lock is free, or if the main text, whose code is the reason argument, is about the holder.
 func holderNote(f *Facts, reason Reason) []string {
 	lock := f.State
-	if !lock.Held() || slices.Contains([]Reason{Running, DeadHolder, Queued}, reason) {
+	mainTextNamesHolder := slices.Contains([]Reason{Running, DeadHolder, Queued}, reason)
+	if !lock.Held() || mainTextNamesHolder {
 		return nil
 	}
 	note := "The lock is currently held by " + f.words.Holder(lock)
 	switch {
-	case f.Dead:
+	case f.Dead: // the crash is confirmed
 		note += "; the holder has died, last heartbeat " + show.Ago(f.Now, lock.Renewed)
-	case f.holderDied():
+	case f.holderDied(): // a heartbeat is missing
 		note += "; the holder seems dead, last heartbeat " + show.Ago(f.Now, lock.Renewed)
 	case health.Holder(lock, f.Now) == phase.Live:
 		note += "; the holder is alive, last heartbeat " + show.Ago(f.Now, lock.Renewed)
@@ -183,6 +187,7 @@ func healthNotes(f *Facts, s story) (notes []string) {
 		notes = append(notes, "The job is failing: "+report.Failure+".")
 	}
 	notOverdue := report.Overdue.IsZero() // Overdue is the late tick
+	// Since is when the job's last pause ended, or when the observer saw its current schedule.
 	dueBeforeMonitoring := reason == NoTrace && f.Due && f.Tick.Before(report.Since)
 	switch {
 	case notOverdue && dueBeforeMonitoring:
@@ -205,11 +210,12 @@ func deploymentNotes(f *Facts, s story) (notes []string) {
 		notes = append(notes, "The function's "+f.MissingPolicy+".")
 	}
 	for i, text := range f.NotContinued {
-		if i > 0 || !s.says(notContinued) { // the main text can name only the first problem
+		if i > 0 || !s.says(notContinued) { // the main text names at most the first problem
 			notes = append(notes, sentence(text))
 		}
 	}
-	if f.Found != nil && f.Found.Unverified(f.State) != "" {
+	// Unverified returns a warning if nothing shows that the function uses its lock, and otherwise "".
+	if f.discovered() && f.Found.Unverified(f.State) != "" {
 		notes = append(notes, sentence(f.Found.Unverified(f.State)))
 	}
 	return notes
@@ -236,17 +242,18 @@ func runCautions(f *Facts, s story, steps []Step) (notes []string) {
 	return notes
 }
 
-// errorNote shows the history's copy of an error that the lock item has shortened, unless a finding or another
-// note shows it. If that copy is also cut off, the note refers to the log.
+// errorNote shows the history's copy of an error that the lock item has shortened. It omits a complete copy that
+// a finding or another note already shows. If the copy is also cut off, the note always appears, and refers to
+// the log.
 //
 // It returns nil if the history has no copy, or if the operator asked about another tick than the last run's.
 func errorNote(f *Facts, s story) []string {
-	last := f.lastRunOfWorst()
+	last := f.runOfWholeError()
 	if f.WholeError == "" || last == nil {
 		return nil
 	}
 	aboutOtherTick := !f.Latest && !last.Tick.Equal(f.Tick)
-	inRunNotes := lastFailure(f, s.tick.reason) != "" && last == f.State.Prev
+	inRunNotes := lastFailureText(f, s.tick.reason) != "" && last == f.State.Prev
 	switch {
 	case aboutOtherTick:
 		return nil

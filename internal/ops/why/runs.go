@@ -63,6 +63,7 @@ func totalWork(f *Facts, last events.RunEnded) string {
 	return workTime(last) + ", summed over " + show.Invocations(invocations)
 }
 
+// workTime formats a run's running time.
 func workTime(r events.RunEnded) string {
 	return show.Span(time.Duration(r.WorkedMS) * time.Millisecond)
 }
@@ -76,8 +77,9 @@ func lastRun(f *Facts) *finding {
 	return cmp.Or(completed(f), recordedRun(f))
 }
 
-// recordedRun diagnoses a tick from the outcome of its recorded run. It returns nil if no run is
-// recorded.
+// recordedRun diagnoses a tick from its most relevant run. That run either recorded only its start and so
+// died, or was interrupted in the handler, or never started the handler, as in "JOB tick T was skipped because
+// ...". It returns nil if no run is recorded.
 func recordedRun(f *Facts) *finding {
 	switch run := f.mostRelevantRun().(type) {
 	case events.RunStarted:
@@ -94,7 +96,7 @@ func recordedRun(f *Facts) *finding {
 		}
 		next := f.runTick().introduce(catchUpAdvice(f))
 		if run.Outcome == string(singleton.Paused) && f.jobPaused() {
-			next = endOfPause(f)
+			next = resumeStep(f)
 		}
 		return &finding{reason: reasonOf(f, run), text: fmt.Sprintf("%s %s because %s.", f.jobAndTick(), verb, because), next: next}
 	}
@@ -115,10 +117,11 @@ func reasonOf(f *Facts, r events.RunEnded) Reason {
 	}
 }
 
-// interrupted diagnoses a run that ended before its work was done. The verb describes its outcome, as in
-// "failed".
+// interrupted diagnoses a run that ended before its work was done, as in "JOB tick T failed at TIME, after
+// running for 3s: ERROR." The verb describes its outcome, here "failed". The text has no running time if an
+// operator released the run's lock, and no error if the run was stopped.
 func interrupted(f *Facts, run events.RunEnded, verb string) *finding {
-	found := &finding{reason: reasonOf(f, run), next: afterFailure(f, run)}
+	found := &finding{reason: reasonOf(f, run), next: stepAfterFailure(f, run)}
 	text := fmt.Sprintf("%s %s at %s", f.jobAndTick(), verb, f.words.Time(run.At))
 	if singleton.Outcome(run.Outcome) != health.Released {
 		text += ", after running for " + workTime(run)
@@ -140,9 +143,10 @@ func interrupted(f *Facts, run events.RunEnded, verb string) *finding {
 	return found
 }
 
-// afterFailure returns the next step after a run that failed, was stopped, or had its lock released. The step
-// is to wait if Lambda will still retry the delivery, and otherwise to run the tick.
-func afterFailure(f *Facts, run events.RunEnded) Step {
+// stepAfterFailure returns the next step after a run that failed, was stopped, or had its lock released. The step
+// is to wait if Lambda will still retry the delivery, and otherwise to run the tick. A stopped or released run
+// always gets the run.
+func stepAfterFailure(f *Facts, run events.RunEnded) Step {
 	attempts := 0 // retries of a delivery share its request ID
 	for _, event := range f.Runs {
 		if event.About().RequestID == run.RequestID {
@@ -152,7 +156,8 @@ func afterFailure(f *Facts, run events.RunEnded) Step {
 	// Lambda does not retry manual runs, which are synchronous.
 	scheduled := run.TickSource == events.KindSchedule || run.TickSource == events.KindRule
 	hasRetriesLeft := attempts <= f.Spec.Retries // the first attempt is not a retry
-	retryDue := hasRetriesLeft && f.Now.Sub(run.At) < retryWindow
+	endedRecently := f.Now.Sub(run.At) < retryWindow
+	retryDue := hasRetriesLeft && endedRecently
 	reason := Reason(run.Outcome)
 	switch {
 	case reason == Stopped:
@@ -179,14 +184,14 @@ func yieldedAtCursor(f *Facts, outcome string) bool {
 // of the same kind, because a forced rerun in place of a retry would repeat all items.
 func repeatRun(f *Facts) Command {
 	lock := f.State
-	if f.Tick.IsZero() || f.Tick.After(lock.Tick) {
+	if f.Tick.IsZero() || f.afterCompletedTick() {
 		return f.runTick()
 	}
-	// The ID of the unfinished rerun says which kind it is. A rerun that failed before its first
-	// checkpoint has stored no ID, so it counts as a retry if the tick has skipped items.
+	// A rerun that failed before its first checkpoint has stored nothing. Assume that it was a retry if the
+	// tick has skipped items.
 	retriesItems := slices.ContainsFunc(lock.Skipped, func(item events.SkippedItem) bool { return item.Tick.Equal(f.Tick) })
 	if rerun := lock.Rerun; rerun != nil && !rerun.Done && rerun.Tick.Equal(f.Tick) {
-		retriesItems = itemloop.IsRetry(rerun.ID)
+		retriesItems = itemloop.IsRetry(rerun.ID) // the ID of a stored rerun says which kind it is
 	}
 	if retriesItems && f.hasFunction() {
 		return f.run(f.Tick, health.RetryFlags(f.Tick)...)
@@ -203,7 +208,7 @@ func requestFailed(f *Facts) *finding {
 	if request == nil || !request.Tick.Equal(f.Tick) {
 		return nil
 	}
-	found := &finding{reason: Failed, text: requestFailure(f, request), next: runAfterError(f, request.Error), says: failedRequest}
+	found := &finding{reason: Failed, text: requestFailureText(f, request), next: runAfterError(f, request.Error), says: failedRequest}
 	if singleton.Outcome(request.Outcome).Err() { // an outcome that is an error is its own reason code
 		found.reason = Reason(request.Outcome)
 	}
@@ -213,15 +218,16 @@ func requestFailed(f *Facts) *finding {
 // runAfterError suggests a run after a failed invocation. If the job only declined the tick, as it does
 // during a pause, there is nothing to fix.
 func runAfterError(f *Facts, message string) Step {
-	if strings.Contains(message, trigger.NotRun) {
+	onlyDeclined := strings.Contains(message, trigger.NotRun)
+	if onlyDeclined {
 		return f.runTick().introduce("To run it now:")
 	}
 	return f.runTick().introduce(fixAndRerun)
 }
 
-// requestFailure describes a manual run that only the CLI has recorded, as in "JOB tick T failed when ana ran
+// requestFailureText describes a manual run that only the CLI has recorded, as in "JOB tick T failed when ana ran
 // it manually at TIME: ERROR." Without an error, it names the outcome.
-func requestFailure(f *Facts, request *events.ControlChanged) string {
+func requestFailureText(f *Facts, request *events.ControlChanged) string {
 	name := f.forRun(&control.Record{Tick: request.Tick}).jobAndTick()
 	return fmt.Sprintf("%s failed when %s ran it manually at %s: %s.", name, request.By, f.words.Time(request.At), cmp.Or(errtext.Plain(request.Error), request.Outcome))
 }
@@ -235,7 +241,8 @@ func logHint(f *Facts, stream string) string {
 	return fmt.Sprintf("The run's log is in group %s, stream %s. ", f.Logs, stream)
 }
 
-// died diagnoses a run that recorded its start but never recorded a result.
+// died diagnoses a run that recorded its start but never recorded a result, and suggests running the tick. The
+// advice names the run's log if that is known, and otherwise says whether the next tick will catch up.
 func died(f *Facts, run events.RunStarted) *finding {
 	advice := catchUpAdvice(f)
 	if log := logHint(f, run.LogStream); log != "" {
@@ -247,8 +254,9 @@ func died(f *Facts, run events.RunStarted) *finding {
 	}
 }
 
-// deadLetter diagnoses a tick whose event is in a dead-letter queue. It returns nil if there is no such event,
-// or if a pause made the event fail.
+// deadLetter diagnoses a tick whose event is in a dead-letter queue, as in "JOB tick T failed all 3 attempts and
+// is in the dead-letter queue: ERROR." It returns nil if there is no such event, or if a pause made the event
+// fail.
 func deadLetter(f *Facts) *finding {
 	letter := f.Letter
 	if letter == nil {
@@ -290,12 +298,12 @@ func deadLetter(f *Facts) *finding {
 	return found
 }
 
-// lastFailure describes the job's last run if it started after the tick was due, and neither completed nor
+// lastFailureText describes the job's last run if it started after the tick was due, and neither completed nor
 // continued, as in "The last run, for tick T, failed at TIME: ERROR." Otherwise it returns "".
 //
 // It also returns "" for the tick's own run, because the tick's finding describes that run. The exception is a
 // tickReason of Completed: that finding describes the completion, and not a rerun that failed later.
-func lastFailure(f *Facts, tickReason Reason) string {
+func lastFailureText(f *Facts, tickReason Reason) string {
 	last := f.State.Prev
 	if last == nil || f.Tick.IsZero() || !last.Started.After(f.Tick) {
 		return ""

@@ -30,7 +30,8 @@ func inFuture(f *Facts) *finding {
 // beforeEpoch diagnoses a requested time before 1970, which is usually a typo. It returns nil for a later
 // time, and if there is no tick.
 func beforeEpoch(f *Facts) *finding {
-	if f.Tick.IsZero() || f.Tick.UnixMilli() > 0 {
+	afterEpoch := f.Tick.UnixMilli() > 0
+	if f.Tick.IsZero() || afterEpoch {
 		return nil
 	}
 	return &finding{
@@ -68,11 +69,11 @@ func disabled(f *Facts) *finding {
 	text := f.jobAndTick() + " was not delivered because the schedule is disabled in the stack."
 	advice := "Enable the schedule and deploy."
 	switch {
-	case f.Spec.After != "":
+	case f.Spec.After != "": // the job has upstream jobs instead of a schedule
 		return disabledFollower(f)
 	case f.OutsideDates:
 		return outsideDates(f)
-	case f.Adopted():
+	case f.Adopted(): // its trigger belongs to no solotick stack
 		text = noRecordedRun(f)
 		advice = "Enable its trigger."
 	case f.Health.Off != "": // the schedule was turned off outside a deployment
@@ -148,12 +149,14 @@ func unreadable(f *Facts) *finding {
 	}
 }
 
-// beforeSchedule diagnoses a due time of the current schedule from before that schedule applied. The job had
-// another schedule then, or none, so a run could do the same day's work twice. It applies only to a job that
-// had already run, and that does not catch up.
+// beforeSchedule diagnoses a tick that is on the current schedule, but is older than that schedule. For example,
+// a daily job moves from 09:00 to 06:00 at noon. Today's 06:00 then looks missed, but running it would repeat
+// the work of 09:00.
+//
+// It returns nil for any other tick, for a job that had not run yet, and for a job that catches up.
 func beforeSchedule(f *Facts) *finding {
-	beforeDeployment := f.Tick.Before(f.AdoptedBy)
-	beforeMonitoring := f.Tick.Before(f.Health.Since)
+	beforeDeployment := f.Tick.Before(f.AdoptedBy)                // of the current schedule
+	beforeMonitoring := f.Tick.Before(f.Health.Since)             // of the current schedule, by the observer
 	changedLater := f.Due && beforeDeployment && beforeMonitoring // both show that the schedule began later
 	latestIsSuperseded := f.Latest && f.superseded()              // the completed tick is not on the current schedule
 	hadRun := f.wasJobAtTick() || latestIsSuperseded
@@ -167,7 +170,7 @@ func beforeSchedule(f *Facts) *finding {
 	if f.superseded() {
 		found.reason = supersededReason(f)
 	}
-	if f.Latest {
+	if f.Latest { // the operator did not ask for this tick, so do not suggest running it
 		found.next = Step{Text: "Wait for its next tick."}
 		found.also = []Step{f.command("why", "--at", exactTime(f.Tick)).introduce("If the job needs that tick, for example because its trigger was off, see:")}
 	}
@@ -209,7 +212,7 @@ func neverRun(f *Facts) *finding {
 	switch {
 	case f.Tick.IsZero() && f.Health.Cause != "": // only an overdue job has a cause
 		return &finding{reason: NoTrace, text: f.Spec.Name + " is overdue: " + f.Health.Cause + ".", next: runNow, says: jobOverdue}
-	case !f.State.Exists && f.Adopted():
+	case !f.State.Exists && f.Adopted(): // there is no lock item
 		return &finding{
 			reason: NoTrace, text: f.Spec.Name + " has no recorded run since the function became a job.",
 			next: Step{Text: "Wait for its next tick."},

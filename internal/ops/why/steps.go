@@ -21,12 +21,12 @@ func allSteps(f *Facts, s story, advice []Step) []Step {
 	}
 	steps := slices.Concat(
 		withPrerequisites(f, work), s.tick.also, cursorSteps(f), recoverFleet(f, s, advice[0]),
-		otherTicks(f), triggerSteps(f, s), purgeQueues(f), readLog(f, s),
+		listOtherTicks(f), triggerSteps(f, s), purgeQueues(f), readLog(f, s),
 	)
 	var unique []Step
 	for _, step := range steps {
-		same := func(earlier Step) bool { return earlier.Command.line == step.Command.line }
-		if !step.Command.exists() || !slices.ContainsFunc(unique, same) {
+		sameCommand := func(earlier Step) bool { return earlier.Command.line == step.Command.line }
+		if !step.Command.exists() || !slices.ContainsFunc(unique, sameCommand) {
 			unique = append(unique, step)
 		}
 	}
@@ -46,7 +46,7 @@ func withPrerequisites(f *Facts, steps []Step) []Step {
 	}
 	var prerequisites []Step
 	if f.jobPaused() {
-		end := endOfPause(f)
+		end := resumeStep(f)
 		prerequisites = append(prerequisites, end.Command.introduce("No run starts while the job is paused. "+end.Text))
 	}
 	if firstRun == 0 { // the run is the main advice
@@ -67,8 +67,8 @@ func freeLock(f *Facts) []Step {
 	switch {
 	case !f.State.Held(), f.holderDied() && canTakeOver(f):
 		return nil
-	case f.holderDied():
-		release := awaitTakeover(f)
+	case f.holderDied(): // a takeover would take too long, so deadHolderStep suggests a release
+		release := deadHolderStep(f)
 		return []Step{release.Command.introduce("The run that holds the lock " + deathPhrase(f) + ". " + release.Text)}
 	case policy == job.Wait, policy == job.Queue:
 		return nil
@@ -83,7 +83,7 @@ func freeLock(f *Facts) []Step {
 // lock table has or may have dropped. Otherwise it returns nil. That command ignores a tick that is completed
 // by then, so it cannot repeat the advised run.
 func recoverFleet(f *Facts, s story, advice Step) []Step {
-	if !f.neverLocked() || advice.Command.effect != runs || f.superseded() {
+	if !f.outageCouldExplain() || advice.Command.effect != runs || f.superseded() {
 		return nil
 	}
 	monitored := f.Tick.After(f.Health.Since) // the tick follows the last schedule change or resume
@@ -102,7 +102,9 @@ func recoverFleet(f *Facts, s story, advice Step) []Step {
 	return nil
 }
 
-// triggerSteps explains where to look for a missing tick, and how to accept a trigger that is off.
+// triggerSteps returns up to three steps: check the schedule, if the tick has left no trace or the trigger was
+// turned off; check a discovered function, if the tick has left no trace; and close the incident of a disabled
+// trigger. A tick that an operator has closed does not count as missing.
 func triggerSteps(f *Facts, s story) (steps []Step) {
 	tickMissing := s.lead.reason == NoTrace && tickClosure(f) == nil
 	turnedOff := f.Health.Off != "" // outside a deployment
@@ -132,7 +134,7 @@ func purgeQueues(f *Facts) (steps []Step) {
 			text += ": " + errtext.Plain(queue.Error)
 		}
 		advice := "After you find the cause, purge the queue to clear its alarm:"
-		if hasUnfinishedTick(f, queue) {
+		if queueMayNeedWork(f, queue) {
 			advice = "Some of these ticks may still have unfinished work. After you do or close that work, purge the queue to clear its alarm:"
 		} else if recoveredFrom(f, queue) {
 			advice = "The job has recovered: it has since completed tick " + f.words.Tick(f.State.Tick) + ". The queue's alarm clears only after you purge the old messages:"
@@ -142,15 +144,15 @@ func purgeQueues(f *Facts) (steps []Step) {
 	return steps
 }
 
-// hasUnfinishedTick reports whether a later tick has completed without doing the work of one of the
-// queue's ticks, or may have.
-func hasUnfinishedTick(f *Facts, queue Queue) bool {
+// queueMayNeedWork reports whether a tick of the dead-letter queue may still need work although a later tick
+// has completed. That is true if such work is listed between the queue's oldest and newest ticks. It is also
+// true, for any queue, while more ticks are about to count as missed.
+func queueMayNeedWork(f *Facts, queue Queue) bool {
 	inQueue := func(entry health.Entry) bool {
 		overlaps := !entry.First.After(queue.Newest) && !entry.Last.Before(queue.Oldest)
 		return overlaps || entry.Includes(queue.Oldest) || entry.Includes(queue.Newest)
 	}
 	leftBehind := f.allWork.Passed().All() // the work that a later completed tick did not do
-	// MissedPending means that more ticks are about to count as missed.
 	return f.Health.MissedPending || slices.ContainsFunc(leftBehind, inQueue)
 }
 
@@ -176,16 +178,15 @@ func readLog(f *Facts, s story) []Step {
 	return []Step{Command{line: f.LogCommand(stream, began)}.introduce("To read the run's log:")}
 }
 
-// runLog returns the log stream and start time of the run whose log the operator needs. That is usually the
-// tick's own run, and the results are zero if it has none.
+// runLog returns the log stream and start time of the run whose log the operator needs.
 //
-// If the question is about the job's current state or a tick in progress, and the last run of the job or its
-// worst partition has failed, it is that run instead.
+// If the question is about the present, and the last run of the job or of its worst partition has failed, that
+// is the failed run. Otherwise it is the tick's own run, and the results are zero if the tick has none.
 func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
-	lock := health.Worst(f.State, f.Now).State
+	lock := health.Worst(f.State, f.Now).State // the job's own lock, unless partitions are unfinished
 	tickInProgress := f.State.Chain != nil && f.afterCompletedTick()
 	asksAboutPresent := f.Latest || tickInProgress
-	failedLater := !lock.Held() && lastFailure(f, reason) != ""
+	failedLater := !lock.Held() && lastFailureText(f, reason) != "" // as in a failed rerun of a completed tick
 	failed := health.Failed(lock, f.Now) || f.holderDied() || failedLater
 	if asksAboutPresent && failed {
 		last := health.LastRun(lock)

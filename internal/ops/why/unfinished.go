@@ -18,7 +18,7 @@ import (
 // problem.
 func unfinishedWork(f *Facts) (all, shown health.List) {
 	if !f.hasHealth() {
-		all = lockReport(f).WithRuns(f.History).Unfinished().Passed() // Passed omits the current problem
+		all = lockOnlyReport(f).WithRuns(f.History).Unfinished().Passed() // Passed omits the current problem
 	} else {
 		all = f.Health.WithRuns(f.History).Unfinished()
 	}
@@ -40,8 +40,9 @@ func unfinishedWork(f *Facts) (all, shown health.List) {
 // hasHealth reports whether the caller has set Health.
 func (f *Facts) hasHealth() bool { return f.Health.Lock.Job != "" }
 
-// lockReport returns what the lock item alone shows.
-func lockReport(f *Facts) health.Report {
+// lockOnlyReport assesses the job's health from the lock item alone, without the observer's record of the job, and
+// so without any closures.
+func lockOnlyReport(f *Facts) health.Report {
 	return health.Assess(f.Job, f.State, history.Watched{}, time.Time{}, f.Now)
 }
 
@@ -49,7 +50,7 @@ func lockReport(f *Facts) health.Report {
 // for any other tick. It reads only the lock item, because a closure does not change what happened to the
 // tick.
 func leftWork(f *Facts) *finding {
-	for _, entry := range lockReport(f).Unfinished().All() {
+	for _, entry := range lockOnlyReport(f).Unfinished().All() {
 		if entry.Kind == health.KindWorkLeft && entry.Includes(f.Tick) {
 			return &finding{reason: Gap, text: fmt.Sprintf("%s: %s.", f.Spec.Name, entry.Text()), says: workLeft}
 		}
@@ -98,7 +99,8 @@ func rerunsOnly(entry health.Entry, tick time.Time) bool {
 	return rerunsOneTick && entry.Includes(tick) && targetsTick
 }
 
-// entrySteps returns the entry's remedy and the alternative that closes it, if it has them.
+// entrySteps returns up to two steps: the remedy that does the entry's work, and the alternative that closes the
+// entry. Both commands are marked as listed, and only the remedy counts as running the job.
 func entrySteps(f *Facts, entry health.Entry) (steps []Step) {
 	for i, step := range entry.Steps(f.Spec.Name) {
 		command := Command{line: f.FormatCommand(step.Args...), tick: entry.Last, listed: true}
@@ -133,24 +135,27 @@ func otherRemedies(f *Facts, s story, advice []Step) (steps []Step) {
 // does not already do its work. A job that may have been renamed gets none, because a run would repeat earlier
 // work.
 func getsOwnStep(f *Facts, advice Command, entry health.Entry) bool {
-	return hasRemedy(f, entry) && !dealsWith(f, advice, entry) && !f.mayBeRenamed()
+	return hasRemedy(f, entry) && !replacesRemedy(f, advice, entry) && !f.mayBeRenamed()
 }
 
-// dealsWith reports whether a suggested command does an entry's work, or awaits a run that may do it. It is
-// false for a command from the list, because the list ensures that its remedies do not overlap.
-func dealsWith(f *Facts, suggested Command, entry health.Entry) bool {
+// replacesRemedy reports whether a suggested command makes an entry's own remedy redundant. A run does so if the entry
+// includes the run's tick. Waiting does so if the entry includes f.Tick, and no later tick has completed.
+//
+// It is false for a command from the list, because the list ensures that its remedies do not overlap.
+func replacesRemedy(f *Facts, suggested Command, entry health.Entry) bool {
 	switch {
 	case suggested.listed:
 		return false
 	case suggested.effect == awaits:
-		return entry.Open && entry.Includes(f.Tick) // Open means that no later tick has completed
+		noLaterTickCompleted := entry.Open
+		return noLaterTickCompleted && entry.Includes(f.Tick)
 	}
 	return suggested.effect == runs && entry.Includes(suggested.tick)
 }
 
-// otherTicks returns a step that lists all unfinished work, if the operator asked about one tick and other
+// listOtherTicks returns a step that lists all unfinished work, if the operator asked about one tick and other
 // ticks have such work. Otherwise it returns nil.
-func otherTicks(f *Facts) []Step {
+func listOtherTicks(f *Facts) []Step {
 	hasOtherTick := func(e health.Entry) bool { return e.Count > 1 || !e.Includes(f.Tick) }
 	if f.Latest || !f.hasHealth() || !slices.ContainsFunc(f.allWork.Entries, hasOtherTick) {
 		return nil
@@ -158,7 +163,8 @@ func otherTicks(f *Facts) []Step {
 	return []Step{f.command("why").introduce("Other ticks have unfinished work. To list it:")}
 }
 
-// listNotes describes the entries that have no step, names the skipped items, and says what the list omits.
+// listNotes returns the notes about the unfinished work: one for each entry that nothing else describes, and one
+// for each item that an entry's last tick skipped. At most one final note says why the list may be incomplete.
 func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 	for _, entry := range f.shownWork.Entries {
 		if !alreadyDescribed(f, s, steps[0].Command, entry) {
@@ -201,7 +207,7 @@ func alreadyDescribed(f *Facts, s story, advice Command, entry health.Entry) boo
 	case includesTick && entry.Kind == health.KindWorkLeft && s.says(workLeft):
 		return true
 	}
-	return getsOwnStep(f, advice, entry)
+	return getsOwnStep(f, advice, entry) // that step's text describes the entry
 }
 
 // skippedItems returns the skipped items of the shown entries, oldest tick first.

@@ -6,6 +6,7 @@ import (
 	"time"
 )
 
+// upstreamNames lists the jobs that the job runs after, as in "extract and load".
 func upstreamNames(f *Facts) string { return strings.Join(f.Upstream(), " and ") }
 
 // disabledFollower diagnoses a disabled job with After, which has no schedule to enable.
@@ -17,15 +18,17 @@ func disabledFollower(f *Facts) *finding {
 }
 
 // completedOverGap diagnoses a tick of a job with After whose handler ran although its interval has a gap,
-// such as a skipped upstream tick. It returns nil after a forced rerun of the tick, and if the gap is no
-// longer unfinished work.
+// such as a skipped upstream tick. It suggests rerunning the upstream period, and then forcing this tick.
+//
+// It returns nil for any other tick, after a forced rerun of the tick, and if the gap is no longer unfinished
+// work.
 func completedOverGap(f *Facts) *finding {
 	run, hasCompleted := f.completedRun()
 	gap := f.State.Gap
 	if f.Spec.After == "" || !hasCompleted || run.Forced {
 		return nil
 	}
-	if gap == nil || gap.From.IsZero() {
+	if gap == nil || gap.From.IsZero() { // a gap without a start precedes the job's first run
 		return nil
 	}
 	// The gap must overlap the run's interval, (run.Since, f.Tick]. Its stored bounds are rounded outward,
@@ -35,7 +38,8 @@ func completedOverGap(f *Facts) *finding {
 	if endsBeforeInterval || startsAfterTick {
 		return nil
 	}
-	if len(f.allWork.Of(gap.To).Entries) == 0 { // an operator has closed the gap
+	gapClosed := len(f.allWork.Of(gap.To).Entries) == 0 // the list of unfinished work no longer has it
+	if gapClosed {
 		return nil
 	}
 	endsWithinInterval := !gap.To.After(f.Tick)
