@@ -42,7 +42,8 @@
 // # Sharing a lock with .NET
 //
 // The .NET library DynaSharp.Coordination uses the same item format. Both libraries can contend for
-// one lock if they use the same table, key attributes and TTL attribute.
+// one lock if they use the same table, key attributes and TTL attribute. A compatible library uses
+// the attributes _type, owner, rvn, fence, leaseMs and holder, and preserves all others.
 //
 //   - Do not use TTL if a resource stores the lock's tokens. The .NET client restarts at token 1 after
 //     the item is deleted.

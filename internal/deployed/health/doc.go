@@ -14,4 +14,9 @@
 //   - A tick that was due during the grace period of the last completed tick. The completed tick's
 //     run may still have held the lock then.
 //   - A tick that was due before the observer first saw the schedule.
+//
+// # Incomplete list of unfinished work
+//
+// If solotick has dropped a tick's skipped items or ignored error from its list of unfinished work,
+// `solotick why JOB --at TIME` still finds them in the history.
 package health
