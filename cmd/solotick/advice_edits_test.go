@@ -179,3 +179,36 @@ func TestWhySuggestsNoRunForTickBeforeItsScheduleAfterLockDeletion(t *testing.T)
 		})
 	}
 }
+
+// The completion at 04:00 looks like the next tick of the hourly schedule, which is all that the observer knows.
+func TestFailedTicksOfUnseenScheduleAreListed(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after string
+		disabled      bool // before a check sees the edit
+	}{
+		"cron":             {before: simulation.Hourly, after: simulation.EveryMinute},
+		"every two":        {before: simulation.Hourly, after: "cron(0/2 * * * ? *)"},
+		"rate":             {before: "rate(1 hour)", after: simulation.EveryMinute},
+		"disabled trigger": {before: simulation.Hourly, after: simulation.EveryMinute, disabled: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterFirstTick(t, &simulation.Function{Schedule: c.before}, func(s *simulation.Installation, f *simulation.Function) {
+				oldDue := s.NextDue(f, time.Now())
+				s.Until(oldDue.Add(-5 * time.Minute))
+				s.Reschedule(f, c.after)
+				f.Fails = true
+				s.Until(oldDue.Add(-time.Minute))
+				f.Fails = false
+				s.Until(oldDue)
+				if c.disabled {
+					s.Disable(f.Name)
+					s.Pass(12 * time.Minute)
+					s.Enable(f.Name)
+				}
+				s.Pass(22 * time.Minute)
+				s.Want(exitFailed, "status export --check", "(failed)")
+				runListedCommands(s, f)
+			})
+		})
+	}
+}

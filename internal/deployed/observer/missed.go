@@ -114,14 +114,21 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 }
 
 // recordCheck updates the job's ledger after a full check. It adds the newly missed ticks, and reads the
-// history for their causes.
+// history for their causes. After a schedule edit, it also adds the ticks that failed before a check saw the edit.
 func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.Ledger) error {
 	name := p.job.Spec.Name
 	entries, err := o.readHistory(ctx, name, p.CheckQueries())
 	if err != nil {
 		return err
 	}
-	return o.Records.UpdateLedger(ctx, name, stored, func(l health.Ledger) health.Ledger { return p.Checked(l, entries) })
+	beforeEdit, err := o.readHistory(ctx, name, p.ReplayQueries())
+	if err != nil {
+		return err
+	}
+	return o.Records.UpdateLedger(ctx, name, stored, func(l health.Ledger) health.Ledger {
+		l = p.Checked(l, entries)
+		return p.Replayed(l, beforeEdit)
+	})
 }
 
 // logGap logs "job overdue", which raises a job's own alarm, if a completed tick has left a gap that no
