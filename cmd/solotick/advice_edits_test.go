@@ -212,3 +212,25 @@ func TestFailedTicksOfUnseenScheduleAreListed(t *testing.T) {
 		})
 	}
 }
+
+func TestFailureAfterLockDeletionAndRerunMakesNoCompletedTickMissed(t *testing.T) {
+	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+		f.Fails = true
+		s.PassTicks(f, 2)
+		f.Fails = false
+		s.PassTicks(f, 2)
+		s.DeleteLock(f)
+		s.Want(exitOK, "run export --from 03:00 --to 04:00 --force")
+		f.Fails = true
+		s.PassTicks(f, 1)
+		f.Fails = false
+		for _, command := range []string{"status export --check", "why export"} {
+			out := s.Want(exitFailed, command, "07:00").Stdout
+			if strings.Contains(out, "05:00") {
+				s.Errorf("%s names a completed tick:\n%s", command, out)
+			}
+		}
+		s.Want(exitOK, printedRun(s, f.Name))
+		wantDoneOnce(s, f)
+	})
+}
