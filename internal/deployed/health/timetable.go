@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/schedule"
 )
@@ -57,11 +58,15 @@ func (t *timetable) aligned(a, b time.Time) bool {
 	return min(remainder, t.every-remainder) <= t.earlyMargin()
 }
 
+// inPhase is like aligned, but accepts any timetable. It is true unless the timetable is a rate, because only a
+// rate has a phase.
+func (t *timetable) inPhase(a, b time.Time) bool { return t.every == 0 || t.aligned(a, b) }
+
 // covers reports whether a tick belongs to a due time: it is at or after that time and before the next one,
 // allowing for an early tick. Without a schedule, both must be in one minute, or the tick must be only seconds early.
 func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
-		slightlyEarly := tick.Before(due) && due.Sub(tick) < 30*time.Second // due can be a delivery in the next minute
+		slightlyEarly := tick.Before(due) && due.Sub(tick) < clock.SameFiring // due can be a delivery in the next minute
 		return sameMinute(tick, due) || slightlyEarly
 	}
 	at := tick.Add(t.earlyMargin())

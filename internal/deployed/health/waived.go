@@ -43,7 +43,7 @@ func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.W
 // timesInGap returns the timetable of a skipped period. An operator can skip up to any time, so the phase
 // of a rate is known only if the period's start agrees with its end, or with the tick of a run in it.
 func (l *ledger) timesInGap(gap control.Gap, lock control.State) (_ *timetable, phaseKnown bool) {
-	if l.times.every == 0 || l.times.aligned(gap.From, gap.To) { // only a rate has a phase
+	if l.times.inPhase(gap.From, gap.To) {
 		return l.times.from(gap.To), true
 	}
 	tick := LastRun(lock).Tick
@@ -65,8 +65,7 @@ func (l *ledger) restoreSkipped(lock control.State, watched history.Watched, now
 		return
 	}
 	rerun := fromMilli(l.Completed[i])
-	phaseKnown := l.times.every == 0 || l.times.aligned(gap.From, rerun)
-	if !phaseKnown {
+	if !l.times.inPhase(gap.From, rerun) {
 		return
 	}
 	after := latest(gap.From.Add(l.times.earlyMargin()), trackedSince(watched), now.Add(-MissedRetention))
