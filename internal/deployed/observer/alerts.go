@@ -59,9 +59,11 @@ func (ch *changes) add(u alert.Update) {
 	}
 }
 
-// update returns a polled job's next record, and whether to alert. Besides the changes that
-// [alert.Record.NeedsAlert] selects, it alerts if the job's trigger was removed on purpose, or if a
-// failing or overdue job can no longer run at all.
+// update returns a polled job's next record, and whether to alert. It alerts in three cases:
+//
+//   - A discovered job's trigger was removed on purpose. The record is then retired.
+//   - The job's state has changed in a way that [alert.Record.NeedsAlert] selects.
+//   - A job that stays failing or overdue can no longer run at all. Its new problem becomes the reason.
 func (c *check) update(p polledJob) alert.Update {
 	before := c.known[p.job.Spec.Name]
 	p.TriggerName = p.job.Trigger.Name()
@@ -103,6 +105,7 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	}
 	for _, before := range c.gone {
 		after, lock := o.disappear(ctx, c, before)
+		// The removed job had no schedule, and its function still has a job, which must be a trigger's.
 		gotFirstTrigger := after.Job.Schedule == "" && polledFunctions[after.Name()]
 		if lock.Chain == nil && gotFirstTrigger {
 			// The trigger's job replaces this record, so no alert is needed.
@@ -131,7 +134,7 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 		return counts, nil
 	}
 	return counts, m.Exclusively(ctx, func(ctx context.Context, current map[string]alert.Record) error {
-		// A concurrent poll may have reported the job since this poll read its state.
+		// Skip a job whose record has changed since this poll read it, because a concurrent poll has reported it.
 		stale := func(r alert.Record) bool { return current[r.Job.Name] != c.known[r.Job.Name] }
 		var failures []error
 		for _, batch := range alert.Batches(slices.DeleteFunc(toPublish, stale)) {

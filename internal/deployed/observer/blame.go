@@ -23,8 +23,8 @@ func blame(err error) error {
 	return jobError{err}
 }
 
-// isOutage reports whether an error can affect all jobs: a failed, canceled or timed out request. It
-// returns false for nil, and for an error about one job's key or item.
+// isOutage reports whether an error can affect all jobs: a failed, canceled or timed out request. That includes
+// throttling and denied access. It returns false for nil, and for an error about one job's key or item.
 func isOutage(err error) bool {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		// Every API error is an outage except ValidationException, with which DynamoDB rejects one key
@@ -32,7 +32,7 @@ func isOutage(err error) bool {
 		return api.ErrorCode() != "ValidationException" || strings.HasPrefix(api.ErrorMessage(), "KMS")
 	}
 	requestFailed := errors.As(err, new(*smithy.OperationError))
-	mayBeTimeout := errors.As(err, new(interface{ Timeout() bool }))
+	mayBeTimeout := errors.As(err, new(interface{ Timeout() bool })) // any network error or expired deadline
 	return requestFailed || errors.Is(err, context.Canceled) || mayBeTimeout
 }
 

@@ -24,8 +24,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
-// reconcilerSettings returns the job's settings for the reconciler. If a job with After is disabled or has a
-// problem, it gets no new ticks, like a job whose schedule is disabled.
+// reconcilerSettings returns the job's settings for the reconciler. It clears After if the job is disabled or has
+// a problem, so that its upstream jobs give it no new ticks.
 func reconcilerSettings(j catalog.Job) reconcile.Job {
 	if j.Disabled || j.Problem != "" {
 		j.Spec.After = ""

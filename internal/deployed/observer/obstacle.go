@@ -16,9 +16,10 @@ import (
 // denial that an earlier release has stored, so it must not change.
 const deniedPrefix = "the observer is not allowed to invoke "
 
-// withFindings adds two findings to a job's monitoring state: when its alias was moved, and the reason
-// that it cannot be invoked. An empty reason clears a stored denial, but no other obstacle. A reason
-// that is already in effect keeps its time.
+// withFindings adds two findings to a job's monitoring state. Deployed gets the time at which its alias was moved,
+// if that is known. Obstacle gets the reason that the job cannot be invoked, and ObstacleAt the current time.
+//
+// An empty reason clears a stored denial, but no other obstacle. A reason that is already in effect keeps its time.
 func withFindings(w history.Watched, j catalog.Job, lock control.State, reason string) history.Watched {
 	aliasMoved := j.MayIgnoreWrapper && !j.Modified.IsZero() && j.Deployed.After(j.Modified)
 	if aliasMoved {

@@ -67,7 +67,7 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	var in overdue.Input
 	var names []string
 	err := json.Unmarshal(event, &in)
-	// A list of names fails to decode above, so the switch tests for it before it tests err.
+	// A list such as ["report"] sets err, but is not an error. The switch therefore tests for it first.
 	onlyNames := len(in.Jobs) > 0 && json.Unmarshal(list, &names) == nil
 	lacksSchedule := slices.ContainsFunc(in.Jobs, func(j overdue.Job) bool { return j.Schedule == "" })
 	switch {
@@ -279,7 +279,8 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	j.Disabled = j.Disabled || p.err != nil // without the monitoring state, no tick counts as missed
 	var delivered time.Time
 	triggerOn := watched.Trigger == ""
-	expectsTicks := !j.Disabled && !lock.Rests && triggerOn // Rests means paused
+	paused := lock.Rests
+	expectsTicks := !j.Disabled && !paused && triggerOn
 	if c.full && expectsTicks && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
