@@ -56,6 +56,10 @@ func failedRun(r *control.Record) string {
 	return ""
 }
 
+// hasFailed reports whether a run crashed or ended with an error. It is false for nil. The run must not be in
+// progress, because a record without an end counts as a crash.
+func hasFailed(run *control.Record) bool { return failedRun(run) != "" }
+
 // problem describes why a unit of an unfinished tick makes no progress. The full form is
 // "partition 2: 3 attempts made no progress: LAST FAILURE; LOOP STATE". It returns "" if the unit is neither
 // failing nor stuck, or if it has had at most one attempt and records no failure.

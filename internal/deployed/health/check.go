@@ -13,6 +13,9 @@ import (
 
 // CheckQueries returns the history that [Report.Checked] needs to explain newly missed ticks. It returns nil
 // if the ledger already has every missed tick. Call [Report.WithLedger] first.
+//
+// The queries start a minute before the oldest unrecorded tick. If the schedule was disabled or has changed,
+// they start at the last completed tick instead, but look back no further than [MissedRetention].
 func (r Report) CheckQueries() []history.Query {
 	ticks := r.unrecordedTicks(&r.ledger)
 	if len(ticks) == 0 {
@@ -52,7 +55,8 @@ func (r Report) unrecordedTicks(l *ledger) tickList {
 }
 
 // Checked returns the ledger after a full check, which adds the newly missed ticks with their causes. The
-// entries are the results of [Report.CheckQueries].
+// entries are the results of [Report.CheckQueries]. It also records the kind of trigger, and applies the skips
+// and completions that the lock item shows.
 func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	if !settingsUnknown(r.job) {
 		stored.Record = withRule(stored.Record, r.job.HasRule())
@@ -65,7 +69,7 @@ func (r Report) Checked(stored Ledger, entries []history.Entry) Ledger {
 	}
 	if ticks := r.unrecordedTicks(&l); len(ticks) > 0 {
 		// A tick that is not on the schedule counts only if the history shows that a trigger delivered it.
-		offSchedule := func(m missedTick) bool { return l.times.dueTimeOf(m.due).times != l.times }
+		offSchedule := func(m missedTick) bool { return !l.times.explains(m.due) }
 		ticks = slices.DeleteFunc(ticks, offSchedule)
 		forgetGuessedPauses(ticks)
 		span := interval{since: r.Done, end: r.retryCutoff(), times: l.times, watched: r.watched, now: r.at}
@@ -109,14 +113,14 @@ func (l *ledger) applyLock(lock control.State, watched history.Watched, done, no
 		l.waive(skipped, now)
 	}
 	// Remove the ticks that have completed after they were recorded as missed.
-	if i := l.ticks.indexCoveredBy(done); i >= 0 && l.ticks[i].passed.IsZero() {
+	if i := l.ticks.indexCoveredBy(done); i >= 0 && l.ticks[i].isOpen() {
 		l.ticks = l.ticks.withoutDelivered(done)
 	}
 	var anyStart time.Time
 	if run := lock.Prev; run != nil && rerunCompleted(lock, run.Tick, anyStart) { // the last run has completed
 		l.ticks = l.ticks.withoutDelivered(run.Tick)
 	}
-	newlyPassed := func(m missedTick) bool { return m.passed.IsZero() && m.due.Before(done) }
+	newlyPassed := func(m missedTick) bool { return m.isOpen() && m.due.Before(done) }
 	passesTicks := slices.ContainsFunc(l.ticks, newlyPassed)
 	l.markPassed(done, now)
 	justEnded := lock.Prev != nil && now.Sub(lock.Prev.Ended) < time.Minute

@@ -27,9 +27,9 @@ type interval struct {
 	crowded    crowdedTicks // set by explain
 }
 
-// intervalQueries returns queries for the newest and the oldest 1,000 entries of a period. Full checks have
-// already explained any ticks between them. If the lock item had no completed tick, the oldest entries can
-// belong to a deleted item, so only the newest are read.
+// intervalQueries returns two queries, for the newest and the oldest 1,000 entries of a period. Full checks have
+// already explained any ticks between them. If the lock item had no completed tick, it returns only the first
+// query, because the oldest entries can belong to a deleted item.
 func intervalQueries(from, to time.Time, noCompletedTick bool) []history.Query {
 	queries := []history.Query{{From: from, To: to, Limit: 1000}}
 	if !noCompletedTick { // the oldest entries belong to this lock item
@@ -49,10 +49,11 @@ func trackedSince(watched history.Watched) time.Time { return latest(watched.Tra
 // explain returns the interval's missed ticks with their causes, given its due times. It adds the other
 // ticks that were delivered, as under another schedule, and removes those that the history shows as completed.
 func (v interval) explain(ticks tickList, records Records) tickList {
+	// Ticks of a more frequent schedule replace the due times that they resemble; withRuns adds them.
 	v.crowded = v.times.crowdedIn(records.History)
 	ticks = slices.DeleteFunc(ticks, v.crowded.replaces)
 	ticks, completed := v.withRuns(ticks, records.History)
-	if v.since.IsZero() {
+	if v.since.IsZero() { // the lock item is new, so it proves no missed tick
 		ticks = v.withoutUnproven(ticks, completed)
 	}
 	v.markPaused(ticks, records)
@@ -60,6 +61,7 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 	for _, tick := range slices.Compact(completed) {
 		ticks = ticks.withoutDelivered(tick)
 	}
+	// Mark the remaining ticks whose retry may have run without the lock.
 	markBypassedRetries(ticks)
 	v.markMissingRetries(ticks, records.History)
 	return ticks
@@ -92,8 +94,8 @@ func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList,
 }
 
 // markPaused gives the cause "paused" to the ticks without a cause that were due during a pause, or in the
-// minute before it.
-// A tick in that minute is also marked as blocked, so that its remedy starts with a check of the log.
+// minute before it. A tick in that minute is also marked as blocked, so that its remedy starts with a check
+// of the log. If the start of the pause is unknown, all ticks up to its end count. Without a pause, none does.
 func (v interval) markPaused(ticks tickList, records Records) {
 	from, to := pausedBetween(v.watched, records, v.now)
 	for i, m := range ticks {
@@ -122,8 +124,19 @@ func markBypassedRetries(ticks tickList) {
 }
 
 // markMissingRetries sets retryMissing for each delivered tick that has fewer recorded attempts than Lambda
-// makes by default, which is the first attempt and [job.MaxRetries] retries.
+// makes by default, which is the first attempt and [job.MaxRetries] retries. It clears the field for any other
+// tick, such as one that neither failed nor has a recorded run.
 func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
+	attempts := v.countAttempts(ticks, entries)
+	for i, m := range ticks {
+		delivered := m.cause == CauseFailed || attempts[i] > 0
+		ticks[i].retryMissing = delivered && attempts[i] <= job.MaxRetries
+	}
+}
+
+// countAttempts returns the number of recorded runs of each tick, in the order of ticks. It counts the entries
+// for a start or an end that have different times.
+func (v interval) countAttempts(ticks tickList, entries []history.Entry) []int {
 	type attempt struct {
 		index int   // of the tick in ticks
 		at    int64 // tells attempts apart, because queries can return an entry twice
@@ -141,19 +154,18 @@ func (v interval) markMissingRetries(ticks tickList, entries []history.Entry) {
 			}
 		}
 	}
-	for i, m := range ticks {
-		delivered := m.cause == CauseFailed || attempts[i] > 0
-		ticks[i].retryMissing = delivered && attempts[i] <= job.MaxRetries
-	}
+	return attempts
 }
 
-// withRun applies a run that did not complete its tick. A listed tick keeps its most serious cause. Any
-// other tick is added if a trigger delivered it within the interval.
+// withRun applies a run that did not complete its tick. If the list has the tick's due time, that entry gets the
+// more serious of the two causes: failed, then paused, then skipped. Otherwise the tick is added with the run's
+// cause, if a trigger delivered it within the interval.
 func (v interval) withRun(ticks tickList, tick time.Time, cause string, scheduled bool) tickList {
 	rank := func(cause string) int { // a pause does not excuse a failed tick whose retry it rejects
 		return slices.Index([]string{"", CauseSkipped, CausePaused, CauseFailed}, cause)
 	}
-	crowded := v.crowded.has(tick) // such a tick belongs to no due time of a schedule
+	// A crowded tick belongs to no due time of a schedule, so it matches only an entry without a schedule.
+	crowded := v.crowded.has(tick)
 	i := ticks.indexCoveredBy(v.correctSlip(tick))
 	if i >= 0 && (!crowded || ticks[i].times.fingerprint == "") {
 		if rank(cause) > rank(ticks[i].cause) {
@@ -175,10 +187,12 @@ func (v interval) withRun(ticks tickList, tick time.Time, cause string, schedule
 }
 
 // withoutUnproven removes the ticks that may not have been missed, for a lock item without a completed tick.
+// The argument completed has the ticks that the history shows as completed.
 //
-// If the history shows an earlier completion, the lock item was deleted, and the events of later completions
-// may be lost. Only ticks with a recorded run since that completion stay. Otherwise the job is new, and may
-// have run without the lock at first, so the ticks before its first recorded run are removed.
+//   - If one of them precedes the interval's end, the lock item was deleted, and the events of later completions
+//     may be lost. Only the ticks with a cause stay, from the newest such completion on.
+//   - Otherwise the job is new, and may have run without the lock at first. The ticks stay from the first one with
+//     a cause on. If none has a cause, all stay.
 func (v interval) withoutUnproven(ticks tickList, completed []time.Time) tickList {
 	var lastCompleted time.Time // by the deleted lock item
 	for _, tick := range completed {
@@ -206,7 +220,7 @@ func (v interval) correctSlip(tick time.Time) time.Time {
 	}
 	earlier := tick.Add(-time.Minute)
 	usualDelay := v.since.Sub(times.Last(v.since))
-	delayIfSlipped := tick.Sub(times.Last(earlier))
+	delayIfSlipped := tick.Sub(times.Last(earlier)) // from the newest due time that is at least a minute old
 	if delayIfSlipped < min(usualDelay+30*time.Second, lateRule) {
 		return earlier
 	}
@@ -264,7 +278,7 @@ func pausedBetween(watched history.Watched, records Records, now time.Time) (fro
 			}
 		}
 	}
-	if from.After(to) { // the end of that pause is not recorded
+	if from.After(to) { // a pause has begun, but its end is not recorded
 		to = now
 	}
 	return from, to

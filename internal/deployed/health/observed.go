@@ -14,8 +14,8 @@ import (
 // Deployed returns the time of a job's last deployment, including the move of an alias.
 func Deployed(j Job, watched history.Watched) time.Time { return latest(j.Deployed, watched.Deployed) }
 
-// Obstacle says why the observer cannot invoke a job to continue its tick. It returns "" if the job has no
-// unfinished tick, or if a run or deployment is newer than the recorded obstacle.
+// Obstacle returns the recorded reason that the observer cannot invoke a job to continue its tick. It returns "" if
+// none is recorded, if the job has no unfinished tick, or if a run or deployment is newer than the record.
 func Obstacle(j Job, s control.State, watched history.Watched) string {
 	if s.Chain == nil {
 		return ""
@@ -40,9 +40,9 @@ func (r Report) withObstacle(watched history.Watched) Report {
 	return r
 }
 
-// TurnedOff reports whether discovery has found a job's trigger disabled that it saw enabled before.
-// Discovery cannot tell a deployment from a manual change.
-// The result is false for a schedule that is outside its dates.
+// TurnedOff reports whether a discovered job's trigger is disabled, and the observer has seen it enabled before.
+// It does not matter whether a deployment disabled the trigger, because discovery cannot tell. The result is false
+// for a trigger that was always disabled, and for a schedule that is outside its dates.
 func TurnedOff(j Job, watched history.Watched) bool {
 	wasOn := watched.Rhythm != "" && watched.Rhythm != overdue.Disabled
 	knownOff := watched.Trigger != "" // an earlier check has recorded the change

@@ -52,27 +52,29 @@ func (t *timetable) from(tick time.Time) *timetable {
 func (t *timetable) earlyMargin() time.Duration { return min(t.every/2, time.Minute) }
 
 // aligned reports whether two ticks of a rate are a whole number of intervals apart, within [timetable.earlyMargin].
-// The timetable must be a rate.
+// The timetable must be a rate. For a rate of an hour, 10:07:10 and 13:07:40 are aligned, but 10:07 and 13:30 are not.
 func (t *timetable) aligned(a, b time.Time) bool {
 	remainder := a.Sub(b).Abs() % t.every
 	return min(remainder, t.every-remainder) <= t.earlyMargin()
 }
 
-// inPhase is like aligned, but accepts any timetable. It is true unless the timetable is a rate, because only a
-// rate has a phase.
+// inPhase is like aligned, but accepts any timetable. It is always true for a timetable that is not a rate,
+// because only a rate has a phase.
 func (t *timetable) inPhase(a, b time.Time) bool { return t.every == 0 || t.aligned(a, b) }
 
-// covers reports whether a tick belongs to a due time: it is at or after that time and before the next one,
-// allowing for an early tick. Without a schedule, both must be in one minute, or the tick must be only seconds early.
+// covers reports whether a tick belongs to a due time: it is at or after that time and before the next one. For a
+// rate, both limits move back by [timetable.earlyMargin], because its ticks can be early.
+//
+// Without a schedule, both times must be in one minute, or the tick must be less than 30 seconds early.
 func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
 		slightlyEarly := tick.Before(due) && due.Sub(tick) < clock.SameFiring // due can be a delivery in the next minute
 		return sameMinute(tick, due) || slightlyEarly
 	}
-	at := tick.Add(t.earlyMargin())
-	next := t.from(due).Next(due)
-	beforeNext := next.IsZero() || at.Before(next)
-	reachesDue := !at.Before(due)
+	withMargin := tick.Add(t.earlyMargin())
+	nextDue := t.from(due).Next(due)
+	beforeNext := nextDue.IsZero() || withMargin.Before(nextDue)
+	reachesDue := !withMargin.Before(due)
 	return reachesDue && beforeNext
 }
 
@@ -86,7 +88,7 @@ func (t *timetable) between(after, last time.Time) (ticks tickList) {
 	return ticks
 }
 
-// expand returns the due time first, and those that follow it up to last, but no more than limit.
+// expand returns the due times in [first, last], but no more than limit. It assumes that first is a due time.
 func (t *timetable) expand(first, last time.Time, limit int) (ticks tickList) {
 	t = t.from(first)
 	for due := first; !due.IsZero() && !due.After(last) && len(ticks) < limit; due = t.Next(due) {
@@ -104,10 +106,15 @@ func (t *timetable) dueTimeOf(tick time.Time) missedTick {
 	return missedTick{due: tick, times: &timetable{}}
 }
 
-// dueTimeOfRun is like dueTimeOf, but a tick that precedes the current rate gets an empty timetable. Any tick fits a
-// rate, but the earlier schedule may have fired every minute, and the rate would merge such neighboring ticks.
+// explains reports whether the timetable can have delivered a tick: a due time precedes the tick within [lateRule].
+// A rate explains any tick, because its due times are counted from that tick.
+func (t *timetable) explains(tick time.Time) bool { return t.dueTimeOf(tick).times == t }
+
+// dueTimeOfRun returns the due time of a run's tick, like dueTimeOf. If the timetable is a rate and the tick is
+// older than that schedule, however, the tick is its own due time, with an empty timetable. The earlier schedule
+// may have fired every minute, and the rate would merge such neighboring ticks.
 func (t *timetable) dueTimeOfRun(tick time.Time, watched history.Watched) missedTick {
-	// Each of these times can also advance without an edit; see [Watched].
+	// Only a new or edited schedule advances both times. Turning a trigger off and on advances only Changed.
 	precedesSchedule := tick.Before(watched.Changed) && tick.Before(watched.Tracked)
 	if t.every > 0 && precedesSchedule {
 		return missedTick{due: tick, times: &timetable{}}

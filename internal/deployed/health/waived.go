@@ -19,16 +19,18 @@ func skippedPeriod(s control.State) (_ control.Gap, found bool) {
 	return g, found && reachesLastTick
 }
 
-// dueInGap returns the ticks that a skipped period contains. These are the due times of the current schedule,
-// if the period has a start and the ledger has that schedule and its phase. If the last run failed for a tick
-// in the period, that tick is always included, with [CauseFailed].
+// dueInGap returns the due times in a period that an operator has skipped. They are unknown, and so omitted, if the
+// period has no start, the ledger's schedule is not the current one, or the phase of a rate is unknown.
+//
+// If the last run failed for a tick in the period, that tick is always included, with [CauseFailed].
 func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.Watched) (ticks tickList) {
 	times, phaseKnown := l.timesInGap(gap, lock)
 	if phaseKnown && hasStart(gap.From) && times.fingerprint == watched.Rhythm {
-		ticks = times.between(latest(gap.From.Add(times.earlyMargin()), trackedSince(watched)), gap.To)
+		after := latest(gap.From.Add(times.earlyMargin()), trackedSince(watched))
+		ticks = times.between(after, gap.To)
 	}
 	run := lock.Prev
-	if failedRun(run) == "" || !inGap(gap, run.Tick) {
+	if !hasFailed(run) || !inGap(gap, run.Tick) {
 		return ticks
 	}
 	if i := ticks.indexCoveredBy(run.Tick); i >= 0 {
@@ -50,34 +52,37 @@ func (l *ledger) timesInGap(gap control.Gap, lock control.State) (_ *timetable, 
 	return l.times.from(tick), inGap(gap, tick) && l.times.aligned(gap.From, tick)
 }
 
-// restoreSkipped adds the other due times of a passed gap, if the ledger has a rerun in it but no missed tick.
-// Observers of earlier releases record reruns but not skips, and the rerun hides the gap's own entry; see
-// [Report.listedAsMissed].
+// restoreSkipped adds the skipped ticks that an observer of an earlier release did not record. Such an observer
+// records reruns but not skips. After a rerun of one skipped tick, the gap has no entry (see
+// [Report.listedAsMissed]), so its other ticks would be lost.
+//
+// It changes the ledger only if a later tick has passed the lock item's gap, the gap's due times are known, and
+// the ledger has a rerun in the gap, but neither a missed tick in it nor a copy of it.
 func (l *ledger) restoreSkipped(lock control.State, watched history.Watched, now time.Time) {
 	gap, found := gapOf(lock)
 	passed := found && gap.To.Before(lock.Tick)
 	if !passed || !hasStart(gap.From) || l.times.fingerprint != watched.Rhythm {
 		return
 	}
-	i := slices.IndexFunc(l.Completed, func(ms int64) bool { return inGap(gap, fromMilli(ms)) })
+	rerunIndex := slices.IndexFunc(l.Completed, func(ms int64) bool { return inGap(gap, fromMilli(ms)) })
 	hasMissed := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return inGap(gap, m.due) })
-	if i < 0 || hasMissed || l.hasCopy(gap) {
+	if rerunIndex < 0 || hasMissed || l.hasCopy(gap) {
 		return
 	}
-	rerun := fromMilli(l.Completed[i])
+	rerun := fromMilli(l.Completed[rerunIndex])
 	if !l.times.inPhase(gap.From, rerun) {
 		return
 	}
 	after := latest(gap.From.Add(l.times.earlyMargin()), trackedSince(watched), now.Add(-MissedRetention))
-	gap.To = gap.To.Add(l.times.earlyMargin()) // the last skipped tick can precede its due time
-	l.add(l.times.from(rerun).between(after, gap.To))
+	gap.To = gap.To.Add(l.times.earlyMargin())        // the last skipped tick can precede its due time
+	l.add(l.times.from(rerun).between(after, gap.To)) // add ignores the ticks that were rerun
 	l.waive(gap, now)
 }
 
 // waive marks the open ticks of a period as skipped by an operator, and starts their retention.
 func (l *ledger) waive(g control.Gap, now time.Time) {
 	for i, m := range l.ticks {
-		if m.passed.IsZero() && inGap(g, m.due) {
+		if m.isOpen() && inGap(g, m.due) {
 			l.ticks[i].waived = true
 			l.ticks[i].passed = now
 		}

@@ -54,8 +54,8 @@ func (o *Observer) recordEvidence(ctx context.Context, event events.Detail) erro
 	return o.Records.UpdateLedger(ctx, evidence.Job, stored, func(l health.Ledger) health.Ledger { return evidence.Apply(l, watched, found, now) })
 }
 
-// readHistory returns the results of all queries. Only a failed request is an error. An invalid entry
-// just ends its query, because an error would fail every check until the entry expires.
+// readHistory returns the results of all queries, in order and with any duplicates. Only a failed request is an
+// error. An invalid entry just ends its query, because an error would fail every check until the entry expires.
 func (o *Observer) readHistory(ctx context.Context, job string, queries []history.Query) (entries []history.Entry, _ error) {
 	for _, q := range queries {
 		for entry, err := range o.History.All(ctx, job, q) {
@@ -99,8 +99,8 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 	_, sendsMessages := o.Alerts.(Messages) // a job's own alarm uses [Observer.logGap]
 	queries := health.GapQueries(p.Lock, p.at)
 	mayAlert := sendsMessages && !p.Paused
-	hasGap := queries != nil                      // and the lock itself does not explain the gap
-	hasOwnGap := hasGap && p.job.Spec.After == "" // see [alert.Observation.RecentNotices]
+	hasUnexplainedGap := queries != nil
+	hasOwnGap := hasUnexplainedGap && p.job.Spec.After == "" // see [alert.Observation.RecentNotices]
 	if mayAlert && hasOwnGap && c.known[name].AwaitsGap(p.Observation, p.at) {
 		entries, err := o.readHistory(ctx, name, queries)
 		if err != nil {
@@ -138,7 +138,7 @@ func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.L
 // nothing. Without the history, it cannot tell that an operator caused the gap.
 func (o *Observer) logGap(ctx context.Context, event events.Detail) {
 	gap, isGap := event.(events.Gap)
-	endsBeforeTick := gap.To.Before(gap.Tick)
+	endsBeforeTick := gap.To.Before(gap.Tick) // CatchUp cut it off; the gap of a skip or of work left ends at its tick
 	if !isGap || !endsBeforeTick {
 		return
 	}
@@ -148,9 +148,9 @@ func (o *Observer) logGap(ctx context.Context, event events.Detail) {
 	}
 	lock, _ := o.controls.Look(ctx, gap.Job)
 	queries := health.GapQueries(lock, time.Now())
-	lockHasGap := queries != nil // and the lock itself does not explain the gap
+	hasUnexplainedGap := queries != nil
 	// A failed run also publishes its gap, so ignore the event unless the lock's gap ends at the same time.
-	if !lockHasGap || lock.Gap.To.Sub(gap.To).Abs() >= time.Second {
+	if !hasUnexplainedGap || lock.Gap.To.Sub(gap.To).Abs() >= time.Second {
 		return
 	}
 	watched, _ := o.History.Watched(ctx, gap.Job)
