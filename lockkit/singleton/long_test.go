@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
@@ -66,5 +67,22 @@ func TestOwnsUsesTheDocumentedHash(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// The outage outlasts the retries of a single read, but not the time for which a run contends.
+func TestAdmissionRetriesThroughOutage(t *testing.T) {
+	for kind, outage := range map[locktest.FaultKind]time.Duration{
+		locktest.FaultFailBefore: 5 * time.Second,
+		locktest.FaultBlackHole:  14 * time.Second,
+	} {
+		inWorld(t, func(w *world) {
+			end := time.Now().Add(outage)
+			during := func(locktest.FaultRequest) bool { return time.Now().Before(end) }
+			w.db.Inject(locktest.Fault{Operation: "GetItem", Count: -1, Kind: kind, Match: during})
+			long := job.Spec{Name: spec.Name, Timeout: spec.Timeout, FinishWithin: time.Hour}
+			res, err := w.invoke(w.process("a"), long, w.scheduled(0), returnsNil)
+			w.want(res, err, singleton.Completed)
+		})
 	}
 }

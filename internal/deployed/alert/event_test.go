@@ -93,3 +93,10 @@ func TestStaleCheckDoesNotChangeIncident(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestNoticeDoesNotDelayTrigger(t *testing.T) {
+	in := Incident{Unsent: []Event{{Action: Notice}, {Action: Trigger}, {Action: Resolve}}}
+	if due := in.Due(time.Now()); len(due) != 2 || due[1].Action != Trigger {
+		t.Errorf("due = %+v, want the notice and the trigger", due)
+	}
+}

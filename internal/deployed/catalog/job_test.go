@@ -126,3 +126,12 @@ func TestStoredJobKeepsEveryField(t *testing.T) {
 		}
 	}
 }
+
+func TestFromEntryRejectsInvalidSchedule(t *testing.T) {
+	entry := catalog.Job{}.Entry()
+	entry.Name = "report"
+	entry.Schedule = "every day"
+	if j, err := catalog.FromEntry(entry); err == nil || j.Spec.Schedule != "" {
+		t.Errorf("got schedule %q and error %v, want only an error", j.Spec.Schedule, err)
+	}
+}

@@ -20,3 +20,11 @@ func TestJobNameCanCombineAliasAndTrigger(t *testing.T) {
 		t.Error("the job must match its alias only with its own trigger")
 	}
 }
+
+func TestJobWithoutTriggerDoesNotMatchEmptyTriggerName(t *testing.T) {
+	j := Job{Function: &Function{Name: "billing"}}
+	j.Spec.Name = "billing"
+	if name := j.Function.Target() + "#"; j.Matches(name) {
+		t.Errorf("the job matches %q", name)
+	}
+}

@@ -172,6 +172,7 @@ func TestURLVariable(t *testing.T) {
 		"http://127.0.0.1:8000":              "",
 		"example.com":                        "not a URL",
 		"ftp://example.com":                  "not a URL",
+		"https://example.com:port/":          "not a URL",
 		"https://:8000/":                     "not a URL",
 		"https://user:hunter2@example.com":   "contains credentials",
 		"https://example.com/#part":          "contains a fragment",

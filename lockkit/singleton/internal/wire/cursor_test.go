@@ -82,3 +82,11 @@ func FuzzReadCursor(f *testing.F) {
 		}
 	})
 }
+
+func TestCursorRejectsNumericData(t *testing.T) {
+	stored := wire.Cursor{Tick: time.UnixMilli(1000), Data: "7"}.Value().(*types.AttributeValueMemberM)
+	stored.Value["data"] = &types.AttributeValueMemberN{Value: "7"}
+	if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: stored}); err == nil {
+		t.Errorf("got %+v, want an error", got)
+	}
+}
