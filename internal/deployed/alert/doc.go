@@ -14,6 +14,12 @@
 // fires. Not every account uses alert events, so the alarm ignores these failures until one event
 // has been published.
 //
+// # Retries of a constant input
+//
+// The observer normally waits for Lambda's retries before it alerts about a failed run. If the
+// trigger sends fixed JSON, solotick cannot tell a retry from a new tick. The observer then delays
+// the alert until its next check.
+//
 // # Disappeared jobs
 //
 // The alert "disappeared" usually means that the function was deleted or no longer uses solotick.

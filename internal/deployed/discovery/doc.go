@@ -28,6 +28,11 @@
 //   - solotick cannot find the job if only an encrypted variable shows that the function uses
 //     solotick, as with a Go function.
 //
+// # CloudTrail cost
+//
+// With 200 rules, the observer's polling adds about 860,000 CloudTrail events a month. They cost
+// extra if you have a second trail or use CloudTrail Insights.
+//
 // # Denied Decrypt events in CloudTrail
 //
 // If your KMS key encrypts a function's variables, CloudTrail can record a denied Decrypt request

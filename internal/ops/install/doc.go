@@ -39,6 +39,11 @@
 //   - If the key is unavailable for seven days, DynamoDB archives the table. You must then restore
 //     the table. See docs/operations.md#restore-the-table.
 //
+// # Uninstall with old function versions
+//
+// A function's numbered version keeps its layer. If no alias points to that version, uninstall
+// warns about it and continues. Scheduled invocations of that version then fail.
+//
 // # Copy locks to another Region
 //
 // Before you deploy a job to another Region, create its lock item (see

@@ -15,6 +15,12 @@
 //   - The history keeps 14 days of runs, at $0.45 per GB-month including backups.
 //   - Logs cost $0.50 per GB, plus three months of storage at $0.03 per GB-month.
 //
+// The tables omit two costs:
+//
+//   - Lambda bills the time that a run spends on lock requests and events. If a 128 MB job runs
+//     every five minutes and spends 30 ms on them, add $0.0005 a month.
+//   - A duplicate delivery takes two or three requests if the first delivery is still running.
+//
 // # Occasional charges
 //
 // An alert costs one event and about four writes. The lock table's alarm uses an additional metric,
