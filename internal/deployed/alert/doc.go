@@ -20,6 +20,14 @@
 // trigger sends fixed JSON, solotick cannot tell a retry from a new tick. The observer then delays
 // the alert until its next check.
 //
+// # Disabled and recovered jobs
+//
+// The observer waits ten minutes before it sends the alert "disabled" for a deleted trigger, in
+// case a deployment is replacing that trigger.
+//
+// The alert "recovered" usually follows a completed tick. You also get it if you correct invalid
+// settings before a tick is due.
+//
 // # Disappeared jobs
 //
 // The alert "disappeared" usually means that the function was deleted or no longer uses solotick.
