@@ -70,4 +70,9 @@
 //   - [TokenAbove] orders the tokens of a job and its partitions.
 //   - [OnDate] and [CountRequests] report DynamoDB's clock and the number of requests.
 //   - [LockTable.Read], [Reading] and the Attr constants decode a lock item.
+//
+// # Polling
+//
+// A waiting Acquire polls the table about three times per lease, or every ten seconds for long
+// leases. It polls about twice as often if other waiting processes keep getting the lock first.
 package lockkit

@@ -19,6 +19,9 @@
 //   - You need not set environment variables that name tables. For example, if a job passes
 //     "STOCK_TABLE" to solotick.Table, solotick sets that variable to the local table "stock".
 //   - A function can invoke itself or another job. Package internal/dev/lambda has the details.
+//   - In --command JOB=COMMAND, JOB can be the path of the job's settings file, such as
+//     digest/job.json. The command then runs in that file's directory.
+//   - A rebuild starts a new process, so attach your debugger again after you save a file.
 //   - If a debugger is not allowed to attach, check that /proc/sys/kernel/yama/ptrace_scope is 0 or
 //     1.
 //   - A service module of the AWS SDK for Go from before 15 November 2023 fails with "not found:

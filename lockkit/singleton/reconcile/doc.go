@@ -52,6 +52,10 @@
 // `solotick run --skipped` retries the skipped items in each of the tick's original partitions, one
 // partition at a time. If the job combines the partitions' results, it then combines them again.
 //
+// If you delete a job's lock item, also delete its partitions' lock items, such as LOCK#JOB#p00.
+// Each of those items records the last tick that its partition completed. If the job runs a
+// completed tick again, a partition that kept its item does no work.
+//
 // Before you downgrade solotick, finish a partitioned tick or abandon it with `solotick progress
 // --skip`. An old release can fail on that tick, or lose rows.
 //
