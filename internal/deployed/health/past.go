@@ -104,10 +104,10 @@ func endedRuns(entries []history.Entry) (runs []events.RunEnded) {
 
 // CompletionQuery returns the history that [Report.WithCompletions] needs. It reports true only if the lock item
 // may have been deleted, and so may have forgotten completed ticks. The signs are an overdue job without any
-// completed or unfinished tick, and a rerun of an old tick.
+// completed or unfinished tick, a rerun of an old tick, and a failed run that may have followed such a rerun.
 func (r Report) CompletionQuery() (_ history.Query, needed bool) {
 	overdueWithoutCompletion := !r.Overdue.IsZero() && r.Done.IsZero() && r.Lock.Chain == nil
-	return history.Query{Limit: 100}, overdueWithoutCompletion || r.reranOldTick()
+	return history.Query{Limit: 100}, overdueWithoutCompletion || r.reranOldTick() || r.failedLongAfterDone()
 }
 
 // reranOldTick reports whether the last run was for a tick up to Done, and started more than a minute after the
@@ -123,6 +123,18 @@ func (r Report) reranOldTick() bool {
 	}
 	nextDue := r.times.Schedule.From(r.Done).Next(r.Done)
 	return !nextDue.IsZero() && run.Started.Sub(nextDue) > time.Minute
+}
+
+// failedLongAfterDone reports whether at least one tick was due between Done and the tick of the last run. For an
+// hourly job with Done 10:00, a failed run of 12:00 is one. The lock item cannot show whether 11:00 failed too, or
+// completed before the item was deleted. The result is false for a job that catches up.
+func (r Report) failedLongAfterDone() bool {
+	run := r.Lock.Prev
+	if !r.TracksMissed() || r.times == nil || run == nil || r.Done.IsZero() {
+		return false
+	}
+	nextDue := r.times.Schedule.From(r.Done).Next(r.Done)
+	return !nextDue.IsZero() && run.Tick.Sub(nextDue) >= time.Minute
 }
 
 // WithCompletions advances Done to the newest completion in the history, and decides again whether an overdue job
