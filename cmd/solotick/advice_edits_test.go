@@ -185,11 +185,13 @@ func TestFailedTicksOfUnseenScheduleAreListed(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after string
 		disabled      bool // before a check sees the edit
+		rerun         bool // one of the failed ticks, before a check sees the edit
 	}{
 		"cron":             {before: simulation.Hourly, after: simulation.EveryMinute},
 		"every two":        {before: simulation.Hourly, after: "cron(0/2 * * * ? *)"},
 		"rate":             {before: "rate(1 hour)", after: simulation.EveryMinute},
 		"disabled trigger": {before: simulation.Hourly, after: simulation.EveryMinute, disabled: true},
+		"early rerun":      {before: simulation.Hourly, after: simulation.EveryMinute, rerun: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			afterFirstTick(t, &simulation.Function{Schedule: c.before}, func(s *simulation.Installation, f *simulation.Function) {
@@ -199,6 +201,11 @@ func TestFailedTicksOfUnseenScheduleAreListed(t *testing.T) {
 				f.Fails = true
 				s.Until(oldDue.Add(-time.Minute))
 				f.Fails = false
+				if c.rerun {
+					time.Sleep(time.Until(oldDue.Add(s.RuleSecond + 2*time.Second)))
+					failedTick := oldDue.Add(-4*time.Minute + s.RuleSecond)
+					s.Want(exitOK, "run export --force --tick "+failedTick.Format(time.RFC3339))
+				}
 				s.Until(oldDue)
 				if c.disabled {
 					s.Disable(f.Name)
@@ -214,23 +221,31 @@ func TestFailedTicksOfUnseenScheduleAreListed(t *testing.T) {
 }
 
 func TestFailureAfterLockDeletionAndRerunMakesNoCompletedTickMissed(t *testing.T) {
-	afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
-		f.Fails = true
-		s.PassTicks(f, 2)
-		f.Fails = false
-		s.PassTicks(f, 2)
-		s.DeleteLock(f)
-		s.Want(exitOK, "run export --from 03:00 --to 04:00 --force")
-		f.Fails = true
-		s.PassTicks(f, 1)
-		f.Fails = false
-		for _, command := range []string{"status export --check", "why export"} {
-			out := s.Want(exitFailed, command, "07:00").Stdout
-			if strings.Contains(out, "05:00") {
-				s.Errorf("%s names a completed tick:\n%s", command, out)
-			}
-		}
-		s.Want(exitOK, printedRun(s, f.Name))
-		wantDoneOnce(s, f)
-	})
+	for name, beforeFailure := range map[string]time.Duration{
+		"a check sees the rerun":  30 * time.Minute,
+		"no check sees the rerun": time.Minute,
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterFirstTick(t, &simulation.Function{Schedule: simulation.Hourly}, func(s *simulation.Installation, f *simulation.Function) {
+				f.Fails = true
+				s.PassTicks(f, 2)
+				f.Fails = false
+				s.PassTicks(f, 2)
+				s.Until(s.NextDue(f, time.Now()).Add(-beforeFailure))
+				s.DeleteLock(f)
+				s.Want(exitOK, "run export --from 03:00 --to 04:00 --force")
+				f.Fails = true
+				s.PassTicks(f, 1)
+				f.Fails = false
+				for _, command := range []string{"status export --check", "why export"} {
+					out := s.Want(exitFailed, command, "07:00").Stdout
+					if strings.Contains(out, "05:00") {
+						s.Errorf("%s names a completed tick:\n%s", command, out)
+					}
+				}
+				s.Want(exitOK, printedRun(s, f.Name))
+				wantDoneOnce(s, f)
+			})
+		})
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/clock"
 )
 
 // This file finds the ticks that failed between a schedule edit and the check that saw the edit. Until that
@@ -33,10 +34,11 @@ func (r Report) Replayed(stored Ledger, entries []history.Entry) Ledger {
 		return stored
 	}
 	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
+	notRerun := l.withoutRerunTicks(entries)
 	for _, entry := range entries {
 		e, _ := EvidenceOf(entry.Detail)
 		if e.completes && e.advances && !l.hasExplained(e) {
-			r.replayCompletion(&l, e, entries)
+			r.replayCompletion(&l, e, notRerun)
 		}
 	}
 	l.Replayed = changed
@@ -44,13 +46,24 @@ func (r Report) Replayed(stored Ledger, entries []history.Entry) Ledger {
 }
 
 // hasExplained reports whether the observer has already read the history of a completion's interval. It has if
-// the interval began before the previous schedule, or contains a missed tick or a rerun. A replay could then
+// the interval began before the previous schedule, or contains a missed tick. A replay could then
 // list a tick twice, because the new schedule can give the tick another due time.
 func (l *ledger) hasExplained(e Evidence) bool {
 	beganEarlier := e.Since.Before(fromMilli(l.Replayed))
 	hasMissed := slices.ContainsFunc(l.ticks, func(m missedTick) bool { return e.passes(m.due) })
-	hasRerun := slices.ContainsFunc(l.Completed, func(ms int64) bool { return e.passes(fromMilli(ms)) })
-	return beganEarlier || hasMissed || hasRerun
+	return beganEarlier || hasMissed
+}
+
+// withoutRerunTicks returns the entries except those of a tick that a rerun has completed. The rerun's tick can
+// be the due time, while a rule delivered the tick some seconds later.
+func (l *ledger) withoutRerunTicks(entries []history.Entry) []history.Entry {
+	return slices.DeleteFunc(slices.Clone(entries), func(entry history.Entry) bool {
+		tick := entry.Detail.About().Tick
+		return slices.ContainsFunc(l.Completed, func(ms int64) bool {
+			rerun := fromMilli(ms)
+			return sameMinute(tick, rerun) || tick.Sub(rerun).Abs() < clock.SameFiring
+		})
+	})
 }
 
 // passes reports whether a tick is between the previous completed tick and the event's tick.
