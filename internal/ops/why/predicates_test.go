@@ -220,3 +220,20 @@ func TestListedRemedyReplacesOnlyOutdatedSuggestion(t *testing.T) {
 		checkRule(t, applies, []factsCase{{c.name, edit, c.want}})
 	}
 }
+
+func TestWholeErrorOfPartitionIsShownDespiteLastFailureOfJob(t *testing.T) {
+	applies := func(f *Facts) bool {
+		f.WholeError = "timeout of the API"
+		f.State.Prev.Started = clockAt(3)
+		tick := &finding{reason: Completed}
+		return errorNote(f, story{tick: tick, lead: tick}) != nil
+	}
+	checkRule(t, applies, []factsCase{
+		{"error of the job", func(*Facts) {}, false},
+		{"error of a partition", func(f *Facts) {
+			failed := *f.State.Prev
+			f.State.Chain = &control.Chain{Tick: f.Tick}
+			f.State.Partitions = []control.Partition{{State: control.State{Prev: &failed}}}
+		}, true},
+	})
+}

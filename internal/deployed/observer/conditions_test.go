@@ -1,0 +1,61 @@
+package observer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/ownitems"
+	"github.com/solotick/solotick/internal/deployed/wiring"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+func TestObserverOfStackDoesNotServeCanary(t *testing.T) {
+	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler)}}
+	if response, _ := o.Serve(t.Context(), json.RawMessage(`{"canary": {}}`)); response != nil {
+		t.Errorf("response = %+v, want nil", response)
+	}
+}
+
+func TestInvokerRejectsInvalidTick(t *testing.T) {
+	err := lambdaInvoker{}.Invoke(t.Context(), catalog.Job{}, events.Tick{Force: true})
+	if _, invalid := errors.AsType[*events.InputError](err); !invalid {
+		t.Errorf("error = %v, want an InputError", err)
+	}
+}
+
+func TestFindReadsStoredJobsBeforeSearch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := dynamotest.New().Client()
+		locks, err := lockkit.New(db, "locks")
+		if err := errors.Join(err, dynamotest.CreateTable(t.Context(), db, "locks", "pk", "sk")); err != nil {
+			t.Fatal(err)
+		}
+		var j catalog.Job
+		j.Spec = job.Spec{Name: "arn:aws:lambda:us-east-1:123456789012:function:report", Timeout: time.Minute, FinishWithin: time.Hour}
+		singleton.Do(t.Context(), locks, j.Spec, events.Tick{Time: time.Now()}, func(context.Context, *singleton.Run) error { return errors.New("disk full") })
+		items := ownitems.Table{Client: db, Name: "locks", PartitionKey: "pk", SortKey: "sk"}
+		d := &installationJobs{app: &wiring.App{Locks: locks}, items: items, key: "jobs", continues: true}
+		if err := items.Put(t.Context(), d.key, hash(j.Spec.Name), attrJob, j.Stored()); err != nil {
+			t.Fatal(err)
+		}
+		d.searched.Store(j.Spec.Name, time.Now()) // a recent search prevents another
+		event := events.RunEnded{Header: events.Header{Job: j.Spec.Name}}
+		if _, found, err := d.find(t.Context(), event); !found || err != nil {
+			t.Errorf("stored job: found = %t: %v", found, err)
+		}
+		d.items.Name = "missing"
+		if _, _, err := d.find(t.Context(), event); err == nil {
+			t.Error("the failed read was not reported")
+		}
+	})
+}

@@ -1,0 +1,26 @@
+package timeline
+
+import (
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+)
+
+func TestMergeContinuationsStopsAtLimit(t *testing.T) {
+	threeTicks := func(yield func(Entry, error) bool) {
+		for i := range int64(3) {
+			run := events.RunEnded{Header: events.Header{Tick: time.Unix(3-i, 0)}, Outcome: "completed"}
+			if !yield(Entry{Detail: run}, nil) {
+				return
+			}
+		}
+	}
+	count := 0
+	for range MergeContinuations(threeTicks, 1) {
+		count++
+	}
+	if count != 1 {
+		t.Errorf("%d entries, want 1", count)
+	}
+}
