@@ -173,7 +173,7 @@ func followSuggestion(f *Facts, s story) []Step {
 	return withLogCheck(f, s, s.tick.next)
 }
 
-// freeDeadHolder returns the step that recovers the lock, if the tick needs nothing but another run crashed
+// freeDeadHolder returns the step that recovers the lock, if the tick needs nothing but another run seems dead
 // and still holds the lock. It returns nil if the job is paused, if the holder completed the tick before it
 // died, or if an operator has closed the incident.
 func freeDeadHolder(f *Facts, s story) []Step {
