@@ -85,7 +85,7 @@ func (a adoption) measure(t *testing.T, root string) {
 	names, memory := []string{"alone", "adopted"}, map[string][]float64{}
 	cold := samples(scaled(50, 1), names, func(name string) time.Duration {
 		res := s.request(name)
-		memory[name] = append(memory[name], s.residentMiB(res.Environment))
+		memory[name] = append(memory[name], s.residentMiB(name, res.Environment))
 		return s.stop(name, res) + res.Duration
 	})
 	warm := samples(scaled(1000, 3), names, func(name string) time.Duration { return s.request(name).Duration })
@@ -115,11 +115,14 @@ func (s *service) request(name string) lambda.Result {
 var residentKiB = regexp.MustCompile(`VmRSS:\s*(\d+) kB`)
 
 // residentMiB returns the resident memory of an environment's first process.
-func (s *service) residentMiB(environment string) float64 {
+func (s *service) residentMiB(name, environment string) float64 {
 	s.t.Helper()
-	s.mu.Lock()
-	pid := s.pids[environment]
-	s.mu.Unlock()
+	pid := 0
+	for _, e := range s.Environments(name) {
+		if e.ID == environment {
+			pid = e.PID
+		}
+	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	found := residentKiB.FindSubmatch(status)
 	if found == nil {

@@ -52,7 +52,6 @@ type service struct {
 	mu      sync.Mutex
 	started map[string]time.Time // start time of each execution environment
 	inits   map[string]time.Duration
-	pids    map[string]int
 }
 
 func newService(t *testing.T) (*service, map[string]string) {
@@ -64,7 +63,7 @@ func newService(t *testing.T) (*service, map[string]string) {
 		}
 	}
 	endpoint := httptest.NewServer(unlogged{db})
-	s := &service{t: t, started: map[string]time.Time{}, inits: map[string]time.Duration{}, pids: map[string]int{}}
+	s := &service{t: t, started: map[string]time.Time{}, inits: map[string]time.Duration{}}
 	s.Service = lambda.New(lambda.Options{Observer: s.observe})
 	t.Cleanup(func() {
 		s.Close()
@@ -87,7 +86,6 @@ func (s *service) observe(e lambda.Event) {
 		s.started[e.Environment] = e.Time
 	case lambda.EventInitDone:
 		s.inits[e.Environment] = e.Time.Sub(s.started[e.Environment])
-		s.pids[e.Environment] = e.PID
 	default:
 	}
 }
