@@ -244,22 +244,26 @@ func TestExecReleasesLockOnHangup(t *testing.T) {
 	w.want(exitFailed, "--table locks why backup", "was stopped at", "interrupted: hangup signal received")
 }
 
+// shortLease is for tests that wait in real time for a lease to end. A lease of one second can
+// expire on a busy machine before the script is ready.
+const shortLease = "5s"
+
 // If the lease is lost, exec kills the command without a grace period, because another run may have
 // started.
 func TestExecKillsACommandThatLostItsLease(t *testing.T) {
 	w := newWorld(t)
-	go func() {
-		for state, err := w.Locks.State(t.Context(), "backup"); err == nil && !state.Held; state, err = w.Locks.State(t.Context(), "backup") {
-			time.Sleep(10 * time.Millisecond)
-		}
+	stdout := &watchedWriter{word: "ready", found: func() {
 		if _, err := locktest.SimulateHolder(t.Context(), w.DB.Client(), testTable, "backup", time.Minute, "another"); err != nil {
 			t.Error(err)
 		}
-	}()
+	}}
+	var stderr bytes.Buffer
+	const script = "trap '' TERM; echo ready; sleep 30; sleep 30"
+	args := []string{"--table", "locks", "exec", "backup", "--lease", shortLease, "--grace", "1m", "--", "sh", "-c", script}
 	began := time.Now()
-	code := w.solotick("--table", "locks", "exec", "backup", "--lease", "1s", "--grace", "1m", "--", "sh", "-c", "trap '' TERM; sleep 30; sleep 30")
-	if code != 128+9 || !strings.Contains(w.err, "ended as lost") || time.Since(began) > 50*time.Second {
-		t.Errorf("%d after %s: %s", code, time.Since(began), w.err)
+	code := run(t.Context(), args, console{Getenv: w.getenv, AWS: w.inMemory, Out: stdout, Err: &stderr})
+	if code != 128+9 || !strings.Contains(stderr.String(), "ended as lost") || time.Since(began) > 50*time.Second {
+		t.Errorf("%d after %s: %s", code, time.Since(began), &stderr)
 	}
 }
 
@@ -270,7 +274,7 @@ func TestExecKillsCommandIfLeaseIsLostDuringGrace(t *testing.T) {
 	stdout := &watchedWriter{word: "ready", found: cancel}
 	stderr := &watchedWriter{word: "stopping", found: func() { w.Deny("UpdateItem", "InternalServerError") }}
 	const script = "trap 'echo stopping >&2; sleep 20; exit 3' TERM; echo ready; while :; do sleep 0.1; done"
-	args := []string{"--table", "locks", "exec", "backup", "--lease", "1s", "--grace", "5m", "--", "sh", "-c", script}
+	args := []string{"--table", "locks", "exec", "backup", "--lease", shortLease, "--grace", "5m", "--", "sh", "-c", script}
 	code := run(ctx, args, console{Getenv: w.getenv, AWS: w.inMemory, Out: stdout, Err: stderr})
 	if code != 128+int(syscall.SIGKILL) || !strings.Contains(stderr.String(), "stopping") {
 		t.Errorf("exit code %d, want SIGKILL after SIGTERM: %s", code, stderr)
