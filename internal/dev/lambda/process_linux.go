@@ -60,12 +60,13 @@ func killStrays(logStream string) {
 	mark := []byte(logStreamVariable + "=" + logStream + "\x00")
 	for found := true; found; {
 		found = false
-		all, _ := filepath.Glob("/proc/[0-9]*/environ") // the pattern is a constant
-		for _, path := range all {
-			pid, err := strconv.Atoi(filepath.Base(filepath.Dir(path)))
+		entries, _ := os.ReadDir("/proc") // a glob would also list every process's directory
+		for _, entry := range entries {
+			pid, err := strconv.Atoi(entry.Name())
 			if err != nil {
 				continue
 			}
+			path := filepath.Join("/proc", entry.Name(), "environ")
 			if stray, err := os.FindProcess(pid); err == nil { // the handle protects against PID reuse
 				if environ, _ := os.ReadFile(path); bytes.Contains(environ, mark) { // empty after the process exits
 					found = true
