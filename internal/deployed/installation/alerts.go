@@ -3,6 +3,7 @@ package installation
 import (
 	"fmt"
 	"regexp"
+	"unicode/utf8"
 )
 
 // AlertTag is the template parameter that sets [AlertTagVariable].
@@ -36,11 +37,12 @@ type TestedJob struct {
 	Function string `json:"function,omitempty"`
 }
 
-var tagKey = regexp.MustCompile(`^[\p{L}\p{Z}\p{N}_.:/=+@-]{1,128}$`)
+// tagKey omits the length limit. With {1,128}, compiling it would allocate 5 MB at every start.
+var tagKey = regexp.MustCompile(`^[\p{L}\p{Z}\p{N}_.:/=+@-]+$`)
 
 // CheckAlertTag returns an error if key, the value of the named setting, cannot be the key of a tag.
 func CheckAlertTag(setting, key string) error {
-	if !tagKey.MatchString(key) {
+	if !tagKey.MatchString(key) || utf8.RuneCountInString(key) > 128 {
 		return fmt.Errorf("invalid %s %q: must be a tag key of 1 to 128 letters, digits, spaces or _.:/=+-@, such as %s", setting, key, DefaultAlertTag)
 	}
 	return nil

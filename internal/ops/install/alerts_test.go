@@ -32,7 +32,7 @@ func TestOnlyObserverUsesAlertSource(t *testing.T) {
 }
 
 func TestValidateChecksAlertTag(t *testing.T) {
-	for key, valid := range map[string]bool{"": true, "acme:owner team": true, "équipe": true, "team=a,b": false, "team\n": false, strings.Repeat("k", 129): false} {
+	for key, valid := range map[string]bool{"": true, "acme:owner team": true, "équipe": true, "team=a,b": false, "team\n": false, strings.Repeat("é", 128): true, strings.Repeat("k", 129): false} {
 		if err := setting(installation.AlertTag, key).Validate(); (err == nil) != valid {
 			t.Errorf("%q: got %v", key, err)
 		}
