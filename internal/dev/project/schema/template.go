@@ -297,11 +297,12 @@ func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 			if fields == nil {
 				continue
 			}
-			if simplified := t.properties(fields); simplified != nil {
-				fields = encode(simplified)
-			}
+			simplified := t.properties(fields)
 			if err := t.budget.err; err != nil {
 				return nil, fmt.Errorf("%s %s: %w", r.Type, id, err)
+			}
+			if simplified != nil {
+				fields = encode(simplified)
 			}
 			if err := decode(fields, &properties); err != nil {
 				return nil, fmt.Errorf("%s %s: %s; if this is an unresolved expression, set missing values with --parameter NAME=VALUE", r.Type, id, describeTypeError(err))
