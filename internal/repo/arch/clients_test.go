@@ -2,7 +2,6 @@ package arch
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"path"
 	"strconv"
@@ -73,7 +72,7 @@ func lacksPlainBodies(file *ast.File, decl ast.Decl) bool {
 // A client inherits PlainBodies from its configuration, so only the code that builds one needs it.
 func TestEverySDKClientHasPlainBodies(t *testing.T) {
 	lacking := map[string]token.Position{}
-	eachFile(t, parser.SkipObjectResolution, func(name string, file *ast.File, files *token.FileSet) {
+	eachFile(t, func(name string, file *ast.File, files *token.FileSet) {
 		if strings.HasSuffix(name, "_test.go") || under(name, "infra", "integration", "examples", "internal/repo") {
 			return
 		}

@@ -8,13 +8,20 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
-// eachFile parses every Go file of the repository. That includes tests, files behind a build
-// tag and the nested modules, none of which `go list` reports to [TestImports].
-func eachFile(t *testing.T, mode parser.Mode, visit func(path string, file *ast.File, files *token.FileSet)) {
-	t.Helper()
+// sourceFile is a parsed Go file.
+type sourceFile struct {
+	name   string // relative to the repository's root
+	syntax *ast.File
+	files  *token.FileSet
+}
+
+// parseRepository parses the files once for all tests, which must not modify them.
+var parseRepository = sync.OnceValues(func() ([]sourceFile, error) {
+	var all []sourceFile
 	root := filepath.Join("..", "..", "..")
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -27,18 +34,29 @@ func eachFile(t *testing.T, mode parser.Mode, visit func(path string, file *ast.
 			return nil
 		}
 		files := token.NewFileSet()
-		file, err := parser.ParseFile(files, path, nil, mode)
+		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
 		name, err := filepath.Rel(root, path)
 		if err == nil {
-			visit(filepath.ToSlash(name), file, files)
+			all = append(all, sourceFile{name: filepath.ToSlash(name), syntax: file, files: files})
 		}
 		return err
 	})
+	return all, err
+})
+
+// eachFile visits every Go file of the repository. That includes tests, files behind a build
+// tag and the nested modules, none of which `go list` reports to [TestImports].
+func eachFile(t *testing.T, visit func(path string, file *ast.File, files *token.FileSet)) {
+	t.Helper()
+	all, err := parseRepository()
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, f := range all {
+		visit(f.name, f.syntax, f.files)
 	}
 }
 
@@ -75,7 +93,7 @@ func bannedIn(file, path string) string {
 func without(patterns string) string { return "-" + strings.Join(strings.Fields(patterns), " -") }
 
 func TestNoFileHasABannedImport(t *testing.T) {
-	eachFile(t, parser.ImportsOnly, func(name string, file *ast.File, _ *token.FileSet) {
+	eachFile(t, func(name string, file *ast.File, _ *token.FileSet) {
 		for _, i := range file.Imports {
 			path, err := strconv.Unquote(i.Path.Value)
 			if err != nil {
@@ -105,7 +123,7 @@ const guarded = "internal/dev/endpoint/server.go"
 // address.
 func TestEveryListenerIsOnLoopback(t *testing.T) {
 	listeners := 0
-	eachFile(t, parser.SkipObjectResolution, func(name string, file *ast.File, files *token.FileSet) {
+	eachFile(t, func(name string, file *ast.File, files *token.FileSet) {
 		ast.Inspect(file, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			if !ok || !opensPort(call) {

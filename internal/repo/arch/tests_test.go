@@ -2,7 +2,6 @@ package arch
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"os"
 	"path"
@@ -48,7 +47,7 @@ func startsGoroutine(n ast.Node) bool {
 
 func TestRaceDetectorCoversEveryConcurrentPackage(t *testing.T) {
 	listed, concurrent := raceDirectories(t), map[string]token.Position{}
-	eachFile(t, parser.SkipObjectResolution, func(name string, file *ast.File, files *token.FileSet) {
+	eachFile(t, func(name string, file *ast.File, files *token.FileSet) {
 		if strings.HasSuffix(name, "_test.go") || under(name, "infra", "integration", "examples", "internal/repo") {
 			return
 		}
@@ -73,7 +72,7 @@ func TestRaceDetectorCoversEveryConcurrentPackage(t *testing.T) {
 var drawsSeed = regexp.MustCompile(`^(rapid\.(Check|MakeCheck)|rand\.(N|U?[Ii]nt(32|64)?N|Uint(32|64)?|Int(32|64)|Float(32|64)|Perm|Shuffle))$`)
 
 func TestNoTestDrawsNewSeed(t *testing.T) {
-	eachFile(t, parser.SkipObjectResolution, func(name string, file *ast.File, files *token.FileSet) {
+	eachFile(t, func(name string, file *ast.File, files *token.FileSet) {
 		if !strings.HasSuffix(name, "_test.go") {
 			return
 		}
