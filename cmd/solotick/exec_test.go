@@ -244,7 +244,7 @@ func TestExecReleasesLockOnHangup(t *testing.T) {
 	w.want(exitFailed, "--table locks why backup", "was stopped at", "interrupted: hangup signal received")
 }
 
-// shortLease is for tests that wait in real time for a lease to end. A lease of one second can
+// shortLease is for tests that wait in real time for a lease to end. A shorter lease can
 // expire on a busy machine before the script is ready.
 const shortLease = "5s"
 
@@ -260,11 +260,14 @@ func TestExecKillsACommandThatLostItsLease(t *testing.T) {
 	var stderr bytes.Buffer
 	const script = "trap '' TERM; echo ready; sleep 30; sleep 30"
 	args := []string{"--table", "locks", "exec", "backup", "--lease", shortLease, "--grace", "1m", "--", "sh", "-c", script}
+	ctx, cancel := context.WithTimeout(t.Context(), commandLimit)
+	defer cancel()
 	began := time.Now()
-	code := run(t.Context(), args, console{Getenv: w.getenv, AWS: w.inMemory, Out: stdout, Err: &stderr})
+	code := run(ctx, args, console{Getenv: w.getenv, AWS: w.inMemory, Out: stdout, Err: &stderr})
 	if code != 128+9 || !strings.Contains(stderr.String(), "ended as lost") || time.Since(began) > 50*time.Second {
 		t.Errorf("%d after %s: %s", code, time.Since(began), &stderr)
 	}
+	w.wantNoControlCharacter(args, stdout.String()+stderr.String())
 }
 
 func TestExecKillsCommandIfLeaseIsLostDuringGrace(t *testing.T) {

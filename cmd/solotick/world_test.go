@@ -62,10 +62,15 @@ func (w *world) solotick(args ...string) int {
 		w.settle()
 	}
 	w.out, w.err = stdout.String(), stderr.String()
-	if strings.ContainsAny(w.out+w.err, "\x1b\x07\u009b") {
-		w.Errorf("%v: a control character reaches the terminal: %q", args, w.out+w.err)
-	}
+	w.wantNoControlCharacter(args, w.out+w.err)
 	return code
+}
+
+func (w *world) wantNoControlCharacter(args []string, output string) {
+	w.Helper()
+	if strings.ContainsAny(output, "\x1b\x07\u009b") {
+		w.Errorf("%v: a control character reaches the terminal: %q", args, output)
+	}
 }
 
 // want runs a command line and checks its exit code and output.
