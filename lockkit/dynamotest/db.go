@@ -13,6 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/smithy-go/middleware"
+
+	"github.com/solotick/solotick/internal/base/memclient"
 )
 
 // DB is an in-memory DynamoDB with a request log and fault injection. Create one with [New].
@@ -23,6 +26,7 @@ import (
 // processes.
 type DB struct {
 	parsed parseCache
+	reads  cache[readKey, call]
 	faults faultList
 	log    requestLog
 
@@ -103,12 +107,14 @@ func (db *DB) tableAndItem(name string, attributes map[string]types.AttributeVal
 
 // Client returns an SDK client that calls db directly, without sockets. It has dummy
 // credentials and the SDK's default retries. In a synctest bubble, retry backoff uses virtual
-// time.
+// time. Requests have a placeholder signature unless an option sets other credentials.
 func (db *DB) Client(optFns ...func(*dynamodb.Options)) *dynamodb.Client {
+	optFns = append([]func(*dynamodb.Options){memclient.DynamoDB}, optFns...)
 	return dynamodb.New(dynamodb.Options{
-		Region:      "us-east-1",
-		Credentials: credentials.NewStaticCredentialsProvider("dynamotest", "dynamotest", ""),
+		Region:      memclient.Region,
+		Credentials: credentials.NewStaticCredentialsProvider(memclient.DummyKey, memclient.DummyKey, ""),
 		HTTPClient:  db,
+		APIOptions:  []func(*middleware.Stack) error{memclient.GrowStack},
 	}, optFns...)
 }
 

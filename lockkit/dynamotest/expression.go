@@ -3,7 +3,6 @@ package dynamotest
 import (
 	"reflect"
 	"slices"
-	"sync"
 )
 
 // expr is a node of a parsed expression. Nodes are immutable, so requests can share them.
@@ -105,40 +104,12 @@ var functions = map[string]function{
 	"list_append":          {args: 2, update: true},
 }
 
-// maxParsed limits the cache size. Applications use few expressions, but fuzz tests generate
-// an unlimited number.
-const maxParsed = 1000
-
 // parseCache caches parsed expressions, because clients send the same few expressions repeatedly.
-type parseCache struct {
-	mu     sync.Mutex
-	parsed map[parseKey]expr
-}
+type parseCache = cache[parseKey, expr]
 
 type parseKey struct {
 	parameter parameter
 	source    string
-}
-
-func (c *parseCache) parse(p parameter, source string) (expr, error) {
-	key := parseKey{parameter: p, source: source}
-	c.mu.Lock()
-	e, ok := c.parsed[key]
-	c.mu.Unlock()
-	if ok {
-		return e, nil
-	}
-	e, err := parse(p, source)
-	if err != nil {
-		return nil, err
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.parsed == nil || len(c.parsed) >= maxParsed {
-		c.parsed = make(map[parseKey]expr)
-	}
-	c.parsed[key] = e
-	return e, nil
 }
 
 func parse(p parameter, source string) (expr, error) {

@@ -129,7 +129,7 @@ type response struct {
 // serve logs a request, applies any fault and runs the operation. It returns an error if the
 // connection is dropped or ctx is canceled.
 func (db *DB) serve(ctx context.Context, operation string, body []byte) (response, error) {
-	c, decodeErr := decodeCall(operation, body)
+	c, decodeErr := db.decode(operation, body)
 	seen := FaultRequest{Operation: operation, Body: body}
 	if decodeErr == nil {
 		seen.Table = c.tableName()

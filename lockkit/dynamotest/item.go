@@ -84,7 +84,11 @@ func (c change) execute(capacity capacityRequest) (before, after item, out *writ
 		return nil, nil, nil, err
 	}
 	c.table.apply(c.key, after)
-	return before, after, &writeResponse{ConsumedCapacity: capacity.report(c.table.name, 0, writeUnits(before, after))}, nil
+	out = &writeResponse{}
+	if capacity.wantsCapacity() {
+		out.ConsumedCapacity = capacity.report(c.table.name, 0, writeUnits(before, after))
+	}
+	return before, after, out, nil
 }
 
 // runReplace runs a put or a delete. These operations can return only the old item.
@@ -349,6 +353,9 @@ func (r *getItemRequest) run(db *DB) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	cost := readUnits(whole.size(), r.ConsistentRead)
-	return &itemResponse{Item: part, ConsumedCapacity: r.report(t.name, cost, 0)}, nil
+	out := &itemResponse{Item: part}
+	if r.wantsCapacity() {
+		out.ConsumedCapacity = r.report(t.name, readUnits(whole.size(), r.ConsistentRead), 0)
+	}
+	return out, nil
 }

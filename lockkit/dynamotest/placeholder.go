@@ -137,7 +137,8 @@ func (b *binder) expression(p parameter, source *string) (expr, error) {
 	if source == nil {
 		return nil, nil //nolint:nilnil // the expression is optional, and callers check for nil
 	}
-	e, err := b.parsed.parse(p, *source)
+	key := parseKey{parameter: p, source: *source}
+	e, err := b.parsed.get(key, func() (expr, error) { return parse(p, *source) })
 	if err == nil {
 		e, err = b.bind(e)
 	}

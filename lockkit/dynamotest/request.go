@@ -97,7 +97,7 @@ type call interface {
 	// tableName returns the first table in the request.
 	tableName() string
 	// run executes the request while the DB is locked. The result is encoded as JSON after the
-	// lock is released.
+	// lock is released. A GetItem or Query must not modify itself, because [DB.decode] reuses it.
 	run(db *DB) (any, error)
 }
 
@@ -144,6 +144,22 @@ var operations = map[string]func() call{
 	"BatchWriteItem":     func() call { return new(batchWriteRequest) },
 	"TransactGetItems":   func() call { return new(transactGetRequest) },
 	"TransactWriteItems": func() call { return new(transactWriteRequest) },
+}
+
+// maxCachedRead is the size in bytes of the largest request that [DB.decode] caches.
+const maxCachedRead = 4 << 10
+
+type readKey struct{ operation, body string }
+
+// decode is like decodeCall, but decodes a repeated GetItem or Query only once, because clients poll
+// with the same request. It caches the request, never the response.
+func (db *DB) decode(operation string, body []byte) (call, error) {
+	polls := operation == "GetItem" || operation == "Query"
+	if !polls || len(body) > maxCachedRead {
+		return decodeCall(operation, body)
+	}
+	key := readKey{operation: operation, body: string(body)}
+	return db.reads.get(key, func() (call, error) { return decodeCall(operation, body) })
 }
 
 // decodeCall reads the body of a request.

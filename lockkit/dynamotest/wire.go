@@ -165,7 +165,8 @@ func (v value) describe() string {
 
 // MarshalJSON writes the item in DynamoDB's JSON form.
 func (it item) MarshalJSON() ([]byte, error) {
-	return appendFields(nil, it), nil
+	const typicalAttribute = 64 // bytes
+	return appendFields(make([]byte, 0, typicalAttribute*len(it)), it), nil
 }
 
 func appendFields(buf []byte, fields map[string]value) []byte {
@@ -232,12 +233,19 @@ func (v value) appendScalar(buf []byte) []byte {
 }
 
 func appendText(buf []byte, text string) []byte {
+	if !strings.ContainsFunc(text, mayNeedEscape) {
+		buf = append(buf, '"')
+		buf = append(buf, text...)
+		return append(buf, '"')
+	}
 	quoted, err := json.Marshal(text)
 	if err != nil { // unreachable: every string is encodable
 		return append(buf, `""`...)
 	}
 	return append(buf, quoted...)
 }
+
+func mayNeedEscape(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }
 
 // fromSDK converts and checks an item given as SDK values.
 func fromSDK(attributes map[string]types.AttributeValue) (item, error) {

@@ -16,8 +16,11 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	"github.com/aws/smithy-go/middleware"
 
+	"github.com/solotick/solotick/internal/base/memclient"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
@@ -28,7 +31,13 @@ import (
 func (a *Account) Config() aws.Config {
 	return aws.Config{
 		Region: "us-east-1", BaseEndpoint: aws.String("http://127.0.0.1"), HTTPClient: a,
-		Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),
+		Credentials: credentials.NewStaticCredentialsProvider(memclient.DummyKey, memclient.DummyKey, ""),
+		APIOptions:  []func(*middleware.Stack) error{memclient.GrowStack},
+		ServiceOptions: []func(string, any){func(_ string, options any) {
+			if o, ok := options.(*dynamodb.Options); ok {
+				memclient.DynamoDB(o)
+			}
+		}},
 	}
 }
 

@@ -124,9 +124,10 @@ var rules = []rule{
 
 	// Production packages must not import test helpers.
 	{
-		from: inLambda + "-./lockkit/locktest/... -./lockkit/singleton/singletontest -./functions/shop",
-		deny: "./lockkit/locktest/... ./lockkit/dynamotest",
+		from: inLambda + "-./lockkit/locktest/... -./lockkit/dynamotest -./lockkit/singleton/singletontest -./functions/shop",
+		deny: "./lockkit/locktest/... ./lockkit/dynamotest ./internal/base/memclient",
 	},
+	{from: "./lockkit/dynamotest", deny: "./lockkit/locktest/..."},
 	{from: "./cmd/... ./functions/...", deny: "testing"},
 
 	// The samples use only the public API, and only the demo uses the samples.

@@ -107,7 +107,7 @@ func (s *Installation) newEnvironment(v version) *environment {
 	configured := adopt.OnAWS(v.variables)
 	configured["SOLOTICK_EVENT_BUS"] = "" // the real client would open a connection
 	variables, _, _ := adopt.Resolve(configured, config, true)
-	client := s.DB.Client(unsigned, func(o *dynamodb.Options) { o.HTTPClient = e })
+	client := s.DB.Client(func(o *dynamodb.Options) { o.HTTPClient = e })
 	e.runner = &adopt.Runner{Config: config, Variables: variables, Client: client, Logger: slog.New(slog.DiscardHandler), Invalid: errors.Join(invalid...)}
 	return e
 }

@@ -23,7 +23,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events"
@@ -179,7 +178,7 @@ func newInstallation(ctx context.Context, t *testing.T, options Options) *Instal
 		return manifest.Manifest{Table: table, Bus: installation.Name}
 	}
 
-	s.client = s.DB.Client(unsigned)
+	s.client = s.DB.Client()
 	s.Must(dynamotest.CreateTable(ctx, s.client, installation.Name, "pk", "sk"))
 	var locksErr, historyErr error
 	s.Locks, locksErr = lockkit.New(s.client, installation.Name)
@@ -188,9 +187,6 @@ func newInstallation(ctx context.Context, t *testing.T, options Options) *Instal
 	s.RestartObserver()
 	return s
 }
-
-// unsigned saves the CPU time of signatures, which nothing verifies.
-func unsigned(o *dynamodb.Options) { o.Credentials = aws.AnonymousCredentials{} }
 
 // Must ends the test if err is not nil.
 func (s *Installation) Must(err error) {
