@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 )
@@ -178,6 +179,9 @@ func TestUIFollowsEditsAndRestart(t *testing.T) {
 
 	stop()
 	p.until(`document.querySelector(".lost")`)
+	// A scheduled tick has whole seconds. Within the second of the last manual tick, the first tick
+	// after the restart would be the older tick, and the job would skip it.
+	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	if again, _ := r.up(strings.TrimPrefix(url, "http://")); again != url {
 		t.Fatalf("URL after restart = %s, want %s", again, url)
 	}
