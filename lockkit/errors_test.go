@@ -1,6 +1,7 @@
 package lockkit_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -103,4 +105,16 @@ func TestWhyCancelledClassifiesEndpointErrors(t *testing.T) {
 			t.Errorf("released: got %s, want CancelledLeaseLost", got)
 		}
 	})
+}
+
+func TestExceededDeadlineIsTransient(t *testing.T) {
+	for _, err := range []error{
+		context.DeadlineExceeded,
+		fmt.Errorf("read: %w", context.DeadlineExceeded),
+		&smithy.OperationError{Err: &smithy.CanceledError{Err: context.DeadlineExceeded}},
+	} {
+		if !lockkit.IsTransient(err) {
+			t.Errorf("%v is not transient", err)
+		}
+	}
 }

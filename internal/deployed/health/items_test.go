@@ -38,3 +38,24 @@ func TestNewSkipsCountsOnlyFinishedWork(t *testing.T) {
 		}
 	}
 }
+
+func TestNewSkipsWaitForRunOfSameTick(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		run   *control.Record
+		rerun *control.Rerun
+		want  int
+	}{
+		{"idle", nil, nil, 1},
+		{"run of the tick", &control.Record{Tick: hour(1)}, nil, 0},
+		{"run of another tick", &control.Record{Tick: hour(3)}, nil, 1},
+		{"rerun of the tick", nil, &control.Rerun{Tick: hour(1)}, 0},
+		{"finished rerun", nil, &control.Rerun{Tick: hour(1), Done: true}, 1},
+		{"rerun of another tick", nil, &control.Rerun{Tick: hour(2)}, 1},
+	} {
+		lock := control.State{Tick: hour(2), Run: c.run, Rerun: c.rerun, Skipped: []events.SkippedItem{{Tick: hour(1)}}, SkippedTotal: 1}
+		if got := health.NewSkips(lock, 0, time.Time{}).New; got != c.want {
+			t.Errorf("%s: %d new items, want %d", c.name, got, c.want)
+		}
+	}
+}

@@ -21,3 +21,26 @@ func TestDroppedIgnoresGapOfTickWithWorkLeft(t *testing.T) {
 		t.Errorf("got the notice %q", n.Text)
 	}
 }
+
+func TestDroppedNeedsUpstreamGapBeyondCatchUp(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		edit func(*Report)
+		want bool
+	}{
+		{"cut off", func(*Report) {}, true},
+		{"no upstream job", func(r *Report) { r.job.Spec.After = "" }, false},
+		{"no limit", func(r *Report) { r.job.Spec.CatchUp = 0 }, false},
+		{"no gap", func(r *Report) { r.Lock.Gap = nil }, false},
+		{"no start", func(r *Report) { r.Lock.Gap.From = time.Time{} }, false},
+		{"within the limit", func(r *Report) { r.job.Spec.CatchUp = 3 * time.Hour }, false},
+	} {
+		r := Report{Lock: lockWithCutOffGap()}
+		r.job.Spec.After = "export"
+		r.job.Spec.CatchUp = time.Hour
+		c.edit(&r)
+		if _, got := r.Dropped(); got != c.want {
+			t.Errorf("%s: dropped = %t, want %t", c.name, got, c.want)
+		}
+	}
+}

@@ -112,3 +112,7 @@ func TestEveryMinuteEditKeepsFailedTicks(t *testing.T) {
 		}
 	}
 }
+
+const cronEveryHour = "cron(0 * * * ? *)"
+
+func clockAt(hour int) time.Time { return time.Date(2030, 1, 1, hour, 0, 0, 0, time.UTC) }

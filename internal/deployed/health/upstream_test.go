@@ -25,3 +25,15 @@ func TestAfterWaitsForUpstreamHandlerThatHasCommitted(t *testing.T) {
 		t.Errorf("overdue tick %s with the cause %q; waiting %v", r.Overdue, r.Cause, r.Waiting)
 	}
 }
+
+func TestJobWithOwnScheduleIgnoresUpstreamScheduleChange(t *testing.T) {
+	for expression, want := range map[string]time.Time{"": clockAt(2), cronEveryHour: clockAt(1)} {
+		p := Pipeline{Now: clockAt(3), Lookup: func(string) (Report, bool) { return Report{changed: clockAt(2)}, true }}
+		r := Report{changed: clockAt(1)}
+		r.job.Spec.After = "import"
+		r.job.Spec.Schedule = expression
+		if got := p.Complete(r).changed; !got.Equal(want) {
+			t.Errorf("schedule %q: changed = %s, want %s", expression, got, want)
+		}
+	}
+}

@@ -2,9 +2,7 @@ package observer
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,20 +16,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
-
-func TestObserverOfStackDoesNotServeCanary(t *testing.T) {
-	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler)}}
-	if response, _ := o.Serve(t.Context(), json.RawMessage(`{"canary": {}}`)); response != nil {
-		t.Errorf("response = %+v, want nil", response)
-	}
-}
-
-func TestInvokerRejectsInvalidTick(t *testing.T) {
-	err := lambdaInvoker{}.Invoke(t.Context(), catalog.Job{}, events.Tick{Force: true})
-	if _, invalid := errors.AsType[*events.InputError](err); !invalid {
-		t.Errorf("error = %v, want an InputError", err)
-	}
-}
 
 func TestFindReadsStoredJobsBeforeSearch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -1,14 +1,9 @@
 package singleton
 
 import (
-	"context"
-	"fmt"
 	"testing"
 	"time"
 
-	"github.com/aws/smithy-go"
-
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -30,18 +25,6 @@ func TestJobWithFinishWithinLeavesQueuedTickToObserver(t *testing.T) {
 		end := f.planEnding(worked{verdict: verdict{outcome: Completed}, run: &Run{transactions: &txn.Sequence{}}})
 		if end.takesQueued != want {
 			t.Errorf("FinishWithin %s: takesQueued = %t, want %t", within, end.takesQueued, want)
-		}
-	}
-}
-
-func TestExceededDeadlineIsTransient(t *testing.T) {
-	for _, err := range []error{
-		context.DeadlineExceeded,
-		fmt.Errorf("read: %w", context.DeadlineExceeded),
-		&smithy.OperationError{Err: &smithy.CanceledError{Err: context.DeadlineExceeded}},
-	} {
-		if !lockkit.IsTransient(err) {
-			t.Errorf("%v is not transient", err)
 		}
 	}
 }

@@ -1,0 +1,31 @@
+package why
+
+import (
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+func TestCompletionWithoutItsEvent(t *testing.T) {
+	checkRule(t, func(f *Facts) bool { return completed(f) != nil }, []factsCase{
+		{"failed", func(*Facts) {}, false},
+		{"in the lock item", func(f *Facts) { f.Tick = clockAt(1) }, true},
+		{"seen by a later run", func(f *Facts) { f.Runs = []events.Detail{events.RunEnded{DoneTick: f.Tick}} }, true},
+		{"job without ticks", func(f *Facts) {
+			f.Tick = time.Time{}
+			f.State = control.State{}
+		}, false},
+	})
+}
+
+func TestTotalWorkOmitsEarlierRunsForRerun(t *testing.T) {
+	f := &Facts{Runs: []events.Detail{events.RunEnded{Outcome: "continued", WorkedMS: 1000}}}
+	for forced, want := range map[bool]bool{false: true, true: false} {
+		last := events.RunEnded{Forced: forced, WorkedMS: 1000}
+		if summed := totalWork(f, last) != workTime(last); summed != want {
+			t.Errorf("forced = %t: summed = %t, want %t", forced, summed, want)
+		}
+	}
+}
