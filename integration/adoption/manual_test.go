@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -172,8 +171,7 @@ func TestManualLostTickExercise(t *testing.T) {
 	a := newReader(t)
 	a.useLocalEmulator()
 	const page = "first-function.md"
-	template := a.sample(page, "file: template.yaml", "cron(0 2 * * ? *)", "rate(1 minute)")
-	a.writeFile("template.yaml", regexp.MustCompile(`(?m)^.*# long job\n`).ReplaceAllString(template, ""))
+	a.writeFile("template.yaml", a.sample(page, "file: template.yaml", "cron(0 2 * * ? *)", "rate(1 minute)"))
 	a.writeFile("src/app.py", a.sample(page, "file: src/app.py"))
 	a.writeFile("exercise", a.sample(page, "commands: lose ticks", "ADDRESS", "$AWS_ENDPOINT_URL")+`
 sleep 300

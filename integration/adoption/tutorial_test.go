@@ -21,21 +21,17 @@ func TestTutorial(t *testing.T) {
 	a, bin := newAccount(t), t.TempDir()
 	a.check(os.Symlink(a.cli, filepath.Join(bin, "solotick")))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
-	a.exec(a.dir, "bash", "-ec", readme.Block(t, tutorial, "commands: prepare"))
-	a.dir = filepath.Join(a.dir, "export")
-	for _, path := range []string{"src/app.py", "template.yaml"} {
-		a.check(os.WriteFile(filepath.Join(a.dir, path), []byte(readme.Block(t, tutorial, "file: "+path)+"\n"), 0o600))
-	}
 	t.Run("local", func(t *testing.T) {
 		t.Parallel()
-		a := account{t, a.cfg, a.cli, a.dir, a.lastTick}
-		a.follow("run", `{"finished": true}`)
+		a := startTutorial(t, a)
+		a.follow("run", `{"exported": "`)
+		a.saveTutorialFiles("long job/")
 		a.follow("continue", "continued", `{"finished": true}`)
 		a.follow("kill", strings.Split(readme.Block(t, tutorial, "output: kill"), "\n")...)
 	})
 	t.Run("deployed", func(t *testing.T) {
 		t.Parallel()
-		a := account{t, a.cfg, a.cli, a.dir, a.lastTick}
+		a := startTutorial(t, a)
 		a.follow("deploy", " job ", "once per tick")
 		a.follow("operate", "completed")
 		for deadline := time.Now().Add(time.Minute); !strings.Contains(a.solotick(0, "history", "export"), "completed"); time.Sleep(time.Second) {
@@ -44,17 +40,45 @@ func TestTutorial(t *testing.T) {
 			}
 		}
 		a.want(0, "run export --tick 2020-01-01T02:00:00Z --force --yes", "completed")
+
+		a.saveTutorialFiles("long job/")
+		a.followCommands(readme.Commands(t, tutorial, "deploy")[1:], " job ", "once per tick") // all but install
+		a.want(0, "run export --tick 2020-01-02T02:00:00Z --force --yes", "completed")
 	})
+}
+
+// startTutorial returns the account with a new directory, which has the tutorial's plain function.
+func startTutorial(t *testing.T, shared account) account {
+	t.Helper()
+	a := account{t, shared.cfg, shared.cli, t.TempDir(), shared.lastTick}
+	a.exec(a.dir, "bash", "-ec", readme.Block(t, tutorial, "commands: prepare"))
+	a.dir = filepath.Join(a.dir, "export")
+	a.saveTutorialFiles("")
+	return a
+}
+
+// saveTutorialFiles writes the handler and the template whose labels have the prefix.
+func (a account) saveTutorialFiles(prefix string) {
+	a.Helper()
+	for _, path := range []string{"src/app.py", "template.yaml"} {
+		text := readme.Block(a, tutorial, "file: "+prefix+path)
+		a.check(os.WriteFile(filepath.Join(a.dir, path), []byte(text+"\n"), 0o600))
+	}
 }
 
 // follow runs a block of the tutorial's commands, and checks that their output contains every
 // string in parts.
 func (a account) follow(block string, parts ...string) {
 	a.Helper()
+	a.followCommands(readme.Commands(a, tutorial, block), parts...)
+}
+
+func (a account) followCommands(commands []string, parts ...string) {
+	a.Helper()
 	deploy, err := filepath.Abs("testdata/deploy")
 	a.check(err)
 	var all strings.Builder
-	for _, command := range readme.Commands(a, tutorial, block) {
+	for _, command := range commands {
 		args := []string{"bash", "-c", command}
 		switch {
 		case strings.HasPrefix(command, "solotick install"):
@@ -74,7 +98,7 @@ func (a account) follow(block string, parts ...string) {
 	}
 	for _, part := range parts {
 		if !strings.Contains(all.String(), part) {
-			a.Errorf("the output of the block %q lacks %q", block, part)
+			a.Errorf("the output of %q lacks %q", commands, part)
 		}
 	}
 }

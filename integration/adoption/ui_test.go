@@ -72,7 +72,7 @@ func (a account) wantUI(job, cause string) {
 func (a account) readerCredentials() []string {
 	a.Helper()
 	var actions []string
-	for line := range strings.Lines(read(a.T, "../../docs/platform.md")) {
+	for line := range strings.Lines(read(a.T, "../../docs/permissions.md")) {
 		cells := strings.Split(line, "|")
 		if len(cells) != 5 {
 			continue

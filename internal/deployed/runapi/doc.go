@@ -30,12 +30,5 @@
 // again and forwarded. A write that cannot be fenced is rejected unless [Config.Unfenced]
 // lists it. Writes outside a run are rejected.
 //
-// # Limits
-//
-//   - A write costs twice the capacity units, plus two units for the lease check.
-//   - Write responses omit ConsumedCapacity and ItemCollectionMetrics.
-//   - A transaction can have 99 actions instead of 100.
-//   - A ClientRequestToken deduplicates requests only within one run.
-//   - A request can be up to 16 MB, as in DynamoDB.
-//   - Concurrent requests above [maxRequests] get a ThrottlingException, which SDKs retry.
+// clients/README.md lists the limits of the API and the fence.
 package runapi

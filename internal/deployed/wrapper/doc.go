@@ -10,23 +10,14 @@
 // resumed tick. Package adopt has the rules for invalid settings and for outcomes.
 //
 // If SOLOTICK_SPEC names a job, every event is a run of that job. The event's tick field is set
-// to the run's tick, and the caller receives a [singleton.Result] as JSON. Its response field has
-// the handler's return value, up to 100 KB. An error keeps the runtime's type and stack, but has
-// the run's message.
+// to the run's tick, and the caller receives a [singleton.Result] as JSON.
 //
 // # Guarantees
 //
-//   - If a run loses its lease, is stopped or runs out of time, the wrapper kills the runtime and
-//     the processes that it started before another run can acquire the lock.
-//   - During a run, the handler's deadline excludes the time reserved for releasing the lock.
+// docs/languages.md#lost-leases-stops-and-timeouts says when the wrapper kills the runtime. In addition:
+//
 //   - The wrapper asks for the first event only after the runtime does, so Lambda sees the
 //     runtime's own initialization time and errors.
 //   - An extension inside the runtime keeps receiving invocations after the runtime is restarted.
 //   - It needs no prctl, root user or writable file, and at most 1,024 file descriptors.
-//
-// # Limits
-//
-//   - Threads, promises and processes that outlive the handler continue without the lock.
-//   - An orphan that has both left the process group and cleared its environment is not killed.
-//   - On systems other than Linux, only the runtime itself is killed.
 package wrapper

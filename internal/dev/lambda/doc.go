@@ -16,18 +16,8 @@
 //   - Failed asynchronous events are retried with the same request ID, then dead-lettered.
 //   - A function sees only Lambda's variables and [Function.Env].
 //
-// # Differences from Lambda
-//
-//   - There are no CPU or memory limits. Functions share the host's files, user and network.
-//   - There are no extensions, layers, versions, aliases, response streaming, provisioned
-//     concurrency, function URLs or X-Ray. Logs go to the observer.
-//   - The size of the variables is not limited, because local settings add to it.
-//   - An init error fails the invocation. Lambda retries the init once.
-//   - Idle environments last until Close. Lambda removes them after minutes.
-//   - A throttled event runs as soon as an environment is free. Lambda backs off for up to
-//     five minutes.
-//   - Recursive invocations are not limited. By default, Lambda stops such loops.
-//   - Queued events and dead letters are kept only in memory.
+// The emulator has no layers, versions or aliases, and sends logs to the observer.
+// docs/local.md#differences-from-aws lists the other differences from Lambda.
 //
 // # Process cleanup
 //
@@ -37,10 +27,4 @@
 // The runner is the process that hosts the [Service]. If the runner dies on Linux, the kernel
 // kills the functions but not their descendants. On macOS, a function exits when its next
 // Runtime API call fails, or on SIGHUP if it is frozen. Other systems are not supported.
-//
-// # Functions that invoke functions
-//
-// A local function can invoke itself. Under solotick up, it can also invoke another job. The command
-// solotick invoke waits for asynchronous invocations, and exits with 1 if one fails every attempt.
-// Unlike Lambda, solotick does not stop a recursive loop.
 package lambda

@@ -1,7 +1,7 @@
 // Package bench measures solotick against its performance goals. `make bench` prints each
 // goal with its result. `make bench-short` takes few samples and evaluates no goal.
 //
-// docs/cost.md lists the goals that have a published result. The other goals are:
+// docs/cost.md and docs/long-jobs.md list the goals that have a published result. The other goals are:
 //
 //   - A tick takes 2 requests without FinishWithin. A duplicate or a paused job takes 1.
 //   - A waiting process takes over at most 1.08 times the lease duration after the last heartbeat,
@@ -27,36 +27,5 @@
 //
 // Every measurement uses the default options unless its line names an option.
 //
-// # Comparison with DynamoDB lock libraries
-//
-// These results compare solotick with dynamolock 2.2.0, Amazon's Java lock client 1.4.0 and
-// ShedLock 4.42 on one in-memory DynamoDB. `make bench` reproduces only solotick's results. "Lock
-// clients" is the better result of dynamolock and Amazon's client. ShedLock had synchronized
-// clocks. A "lease" is one lease duration.
-//
-//	Acquire a free lock
-//	    solotick      1 request
-//	    lock clients  2 requests
-//	    ShedLock      1 request
-//	Release
-//	    solotick      1 request
-//	    lock clients  1 request
-//	    ShedLock      1 request, without checking the holder
-//	Hold for one lease (ShedLock was not compared)
-//	    solotick      3 heartbeats
-//	    lock clients  4 heartbeats
-//	Detect that the lock's holder is alive
-//	    solotick      0.19 leases, 2 requests
-//	    lock clients  fastest: 1.12 leases, 22 requests; cheapest: 1.34 leases, 5 requests
-//	    ShedLock      1 request
-//	Take over from a dead holder
-//	    solotick      one lease, up to 4 requests
-//	    lock clients  one lease, 5 requests
-//	    ShedLock      no wait after expiry
-//	Take over if each process tries only once (ShedLock was not compared)
-//	    solotick      one lease
-//	    lock clients  never
-//
-// With the overlap policy skip_at_once, solotick detects a live holder in one request, without
-// waiting.
+// docs/comparison.md#dynamodb-lock-libraries compares the results with other libraries.
 package bench

@@ -42,9 +42,9 @@ func TestSharedMonitoringTable(t *testing.T) {
 		within    time.Duration
 		discovery float64
 	}{
+		{arn + "billing-prod-NightlyReportFunction-A1B2C3D4E5F6#rule/billing-prod-NightlyReportFunctionSchedule-A1B2C3D4E5F6", 0, discoveryTime},
 		{report.Name, 0, 0},
 		{report.Name, time.Hour, 0},
-		{arn + "billing-prod-NightlyReportFunction-A1B2C3D4E5F6#rule/billing-prod-NightlyReportFunctionSchedule-A1B2C3D4E5F6", 0, discoveryTime},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -103,11 +103,11 @@ func TestSharedMonitoringTable(t *testing.T) {
 			}
 		})
 	}
-	checkTable(t, "shared", "| Item | Go job | Go job with `FinishWithin` | Adopted function |", rows...)
+	checkTable(t, "shared", "| Item | Adopted function | Go job | Go job with `FinishWithin` |", rows...)
 	checkTableIn(t, "README.md", "figures", "| Measurement | Value |",
-		fmt.Sprintf("| DynamoDB requests per tick | %d, or %d for a long job |", requests[0], requests[1]),
+		fmt.Sprintf("| DynamoDB requests per tick | %d, or %d for a long job |", requests[0], requests[2]),
 		fmt.Sprintf("| Takeover after a crash | one lease, by default at most %g seconds |", job.DefaultLease.Seconds()),
-		fmt.Sprintf("| Monthly [cost](docs/cost.md) of a 256 MB job that runs for one second every five minutes | $%.2f, or $%.2f for a long job |", max(totals[0], totals[2]), totals[1]),
+		fmt.Sprintf("| Monthly [cost](docs/cost.md) of a 256 MB job that runs for one second every five minutes | $%.2f, or $%.2f for a long job |", max(totals[0], totals[1]), totals[2]),
 	)
 }
 

@@ -3,8 +3,10 @@ package readme
 import (
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -32,72 +34,95 @@ func anchors(markdown string) map[string]bool {
 	return all
 }
 
-// Deployed alarms and observers keep printing the links of their release.
-func TestReleasedRunbookLinksResolve(t *testing.T) {
-	const released = `
-		alarm-blocked alarm-dead-letters alarm-failed alarm-history alarm-lost alarm-observer alarm-overdue alarm-undelivered
-		alert-bypasses-the-lock alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
-		alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-overdue alert-recovered
-		alert-skipped-items alert-test lock-table-outage repair-a-lock`
-	found := anchors(readAll(t, "docs/operations.md"))
-	for anchor := range strings.FieldsSeq(released) {
-		if !found[anchor] {
-			t.Errorf("docs/operations.md lacks the anchor %s, which a release links to", anchor)
+// Deployed alarms, observers, commands and projects keep printing the links of their release. Released package
+// documentation and clients also name pages.
+func TestReleasedLinksResolve(t *testing.T) {
+	released := map[string]string{
+		"operations.md": `
+			alarm-blocked alarm-dead-letters alarm-failed alarm-history alarm-lost alarm-observer alarm-overdue alarm-undelivered
+			alert-bypasses-the-lock alert-closed alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
+			alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-off alert-overdue alert-recovered
+			alert-skipped-items alert-test lock-table-outage repair-a-lock restore-the-table unblock-a-job`,
+		"architecture.md": "lock-item",
+		"deploy.md":       "permissions",
+		"guarantees.md":   "catch-up fencing triggers",
+		"install.md":      "add-a-function",
+		"jobs.md":         "policies",
+		"languages.md":    "fence-dynamodb-writes python-and-nodejs-clients run-api tests-and-bundlers",
+		"long-jobs.md":    "partitions",
+		"platform.md":     "permissions upgrade",
+		"template.md":     "named-jobs",
+		"testing.md":      "unit-tests",
+	}
+	for name, want := range released {
+		found := anchors(readAll(t, "docs/"+name))
+		for anchor := range strings.FieldsSeq(want) {
+			if !found[anchor] {
+				t.Errorf("docs/%s lacks the anchor %s, which a release links to", name, anchor)
+			}
 		}
 	}
 }
 
+// linksOfPages returns the relative links of each Markdown page. Its keys are paths from the repository's root.
+func linksOfPages(t *testing.T) map[string][]string {
+	t.Helper()
+	repository := os.DirFS("../../..")
+	all := map[string][]string{}
+	for _, pattern := range []string{"*.md", "docs/*.md", "clients/*.md", "examples/*.md", "infra/template/*.md"} {
+		names, err := fs.Glob(repository, pattern)
+		if err != nil || len(names) == 0 {
+			t.Fatalf("%s matches no file (%v)", pattern, err)
+		}
+		for _, name := range names {
+			for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(readAll(t, name), ""), -1) {
+				if to := m[1] + m[2]; !strings.Contains(to, "://") {
+					all[name] = append(all[name], to)
+				}
+			}
+		}
+	}
+	if len(all) == 0 {
+		t.Fatal("found no links")
+	}
+	return all
+}
+
+// resolve returns the file that a link of a page leads to, as a path from the repository's root, and the link's anchor.
+func resolve(from, to string) (file, anchor string) {
+	file, anchor, _ = strings.Cut(to, "#")
+	if file == "" {
+		return from, anchor
+	}
+	return path.Join(path.Dir(from), file), anchor
+}
+
 func TestLinksResolve(t *testing.T) {
-	root := filepath.Join("..", "..", "..")
-	documents, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	top, err := filepath.Glob(filepath.Join(root, "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = filepath.WalkDir(filepath.Join(root, "examples"), func(path string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(path, ".md") {
-			documents = append(documents, path)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	links := 0
-	documents = append(documents, filepath.Join(root, "infra", "template", "README.md"))
-	for _, path := range append(documents, top...) {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(string(text), ""), -1) {
-			to := m[1] + m[2]
-			if strings.Contains(to, "://") {
-				continue
-			}
-			links++
-			file, anchor, _ := strings.Cut(to, "#")
-			target := path
-			if file != "" {
-				target = filepath.Join(filepath.Dir(path), filepath.FromSlash(file))
-			}
-			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s links to %s, which does not exist", path, to)
-				continue
-			}
-			if anchor == "" {
-				continue
-			}
-			if exists, err := os.ReadFile(target); err != nil || !anchors(string(exists))[anchor] {
-				t.Errorf("%s links to %s, which has no such heading", path, to)
+	repository := os.DirFS("../../..")
+	for from, links := range linksOfPages(t) {
+		for _, to := range links {
+			file, anchor := resolve(from, to)
+			if _, err := fs.Stat(repository, file); err != nil {
+				t.Errorf("%s links to %s, which does not exist", from, to)
+			} else if anchor != "" && !anchors(readAll(t, file))[anchor] {
+				t.Errorf("%s links to %s, which has no such heading", from, to)
 			}
 		}
 	}
-	if links == 0 {
-		t.Error("found no links")
+}
+
+// Users' documentation belongs in docs or in a public package. Only the benchmarks' methods stay with their code.
+func TestUserPagesDoNotLinkToInternalPackages(t *testing.T) {
+	for from, links := range linksOfPages(t) {
+		if from == "CONTRIBUTING.md" || from == "docs/architecture.md" {
+			continue
+		}
+		for _, to := range links {
+			file, _ := resolve(from, to)
+			if slices.Contains(strings.Split(file, "/"), "internal") && file != "internal/repo/bench/doc.go" {
+				t.Errorf("%s links to %s: move the text that users need to a page in docs", from, to)
+			}
+		}
 	}
 }
 
@@ -106,16 +131,16 @@ func TestPageReferencesInCodeResolve(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	named := 0
 	for _, dir := range []string{"cmd", "events", "functions", "infra", "integration", "internal", "lockkit"} {
-		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
+		err := filepath.WalkDir(filepath.Join(root, dir), func(file string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() || !strings.HasSuffix(file, ".go") {
 				return err
 			}
-			code, err := os.ReadFile(path)
+			code, err := os.ReadFile(file)
 			for _, m := range page.FindAllStringSubmatch(string(code), -1) {
 				named++
 				text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(m[1])))
 				if err != nil || m[2] != "" && !anchors(string(text))[m[2]] {
-					t.Errorf("%s refers to %s, which does not exist", path, m[0])
+					t.Errorf("%s refers to %s, which does not exist", file, m[0])
 				}
 			}
 			return err

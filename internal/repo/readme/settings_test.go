@@ -71,15 +71,18 @@ func matchesDefault(cell, field string, spec job.Spec, timeout time.Duration) bo
 func TestSettingsTableMatchesCode(t *testing.T) {
 	stack := schedule.WithInterval(job.Spec{Name: "report", Schedule: "rate(1 hour)"}.WithDefaults())
 	stack.Timeout = cmp.Or(stack.Timeout, job.DefaultTimeout)
-	rows := tableRows(t, "docs/configuration.md", "Job settings")
+	rows := slices.Concat(
+		tableRows(t, "docs/configuration.md", "Job settings"),
+		tableRows(t, "docs/configuration.md", "Settings of long jobs and Go jobs"),
+	)
 
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[job.Spec]()) {
-		i := slices.IndexFunc(rows, func(row []string) bool { return row[0] == field.Name })
+		i := slices.IndexFunc(rows, func(row []string) bool { return row[1] == field.Name })
 		if i < 0 || len(rows[i]) != 5 {
 			t.Errorf("docs/configuration.md has no row with five cells for %s", field.Name)
 			continue
 		}
-		key, inStack, inAdopted := rows[i][1], rows[i][2], rows[i][3]
+		key, inAdopted, inStack := rows[i][0], rows[i][2], rows[i][3]
 		rows = slices.Delete(rows, i, i+1)
 
 		var only job.Spec
@@ -110,8 +113,8 @@ func TestSettingsSampleIsValid(t *testing.T) {
 	_, sample, _ := strings.Cut(readAll(t, "docs/configuration.md"), "```json\n")
 	sample, _, _ = strings.Cut(sample, "```")
 	config, err := trigger.Load(func(name string) string { return map[string]string{describe.Spec: sample}[name] })
-	if err != nil || config.Settings.FinishWithin == 0 {
-		t.Errorf("got the settings %+v and the error %v, want a long job", config.Settings, err)
+	if err != nil || config.Settings.MaxAge == 0 {
+		t.Errorf("got the settings %+v and the error %v, want a maxAge", config.Settings, err)
 	}
 }
 
