@@ -10,12 +10,15 @@ import (
 )
 
 // Due converts the time at which a timer fired into a tick for [Do], so that all replicas use
-// the same tick. The every argument is the timer's interval. Due returns the latest multiple of
-// that interval, in UTC, that is at most 5 seconds ahead. For example, hourly timers that fire
-// at 08:59:57, 09:00:00.1 and 09:00:00.3 all get the 09:00 tick. A timer that fires earlier gets
-// the 08:00 tick.
+// the same tick. Due returns the latest multiple of the interval every, in UTC, that is at most 5
+// seconds ahead. For example, hourly timers that fire at 08:59:57, 09:00:00.1 and 09:00:00.3 all
+// get the 09:00 tick. A timer that fires earlier gets the 08:00 tick. An interval of 0 or less
+// means one minute.
 //
-// If the interval is 0 or negative, Due uses one minute, which suits a process started by cron.
+// If the timer follows a time zone, as cron does, pass 0. With 24 hours, two daily firings can
+// get the same tick when the clocks go forward, and Do skips the second as a duplicate. Pass the
+// timer's interval only if that interval never changes, as with a [time.Ticker].
+//
 // If your scheduler provides the scheduled time, put it in an [events.Tick] instead.
 func Due(fired time.Time, every time.Duration) events.Tick {
 	if every <= 0 {

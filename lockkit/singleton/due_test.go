@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -163,6 +165,34 @@ func TestDue(t *testing.T) {
 		if want := nine.Add(c.want); got.Time != want || got.Check(want) != nil || got.Manual() {
 			t.Errorf("%s after nine, every %s: %+v, want %s", c.fired, c.every, got, want)
 		}
+	}
+}
+
+// New York's clocks go forward on 14 March 2027, so 19:00 on the 13th and 14th fall on one UTC day.
+func TestDueAcrossSpringClockChange(t *testing.T) {
+	newYork, err := time.LoadLocation("America/New_York")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for every, want := range map[time.Duration][]int{0: {13, 14, 15}, 24 * time.Hour: {13, 15}} {
+		inWorld(t, func(w *world) {
+			var ran []int
+			for day := 13; day <= 15; day++ {
+				for _, late := range []time.Duration{-time.Second, 54 * time.Second} { // two replicas
+					time.Sleep(time.Until(time.Date(2027, time.March, day, 19, 0, 0, 0, newYork).Add(late)))
+					_, err := singleton.Do(w.Context(), w.process("").locks, spec, singleton.Due(time.Now(), every), func(context.Context, *singleton.Run) error {
+						ran = append(ran, day)
+						return nil
+					})
+					if err != nil {
+						w.Fatal(err)
+					}
+				}
+			}
+			if !slices.Equal(ran, want) {
+				w.Errorf("with the interval %s, the job ran on the days %v, want %v", every, ran, want)
+			}
+		})
 	}
 }
 
