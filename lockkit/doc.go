@@ -5,7 +5,7 @@
 //
 // Create a [LockTable] with [New], call [LockTable.Acquire], and write with [Lease.Write]. For
 // leader election, use [LockTable.RunAsLeader]. LockTable and [Lease] are safe for concurrent
-// use.
+// use. The guides docs/lock.md and docs/election.md have complete programs.
 //
 // # Guarantees
 //
@@ -41,9 +41,10 @@
 //
 // # Sharing a lock with .NET
 //
-// The .NET library DynaSharp.Coordination uses the same item format. Both libraries can contend for
-// one lock if they use the same table, key attributes and TTL attribute. A compatible library uses
-// the attributes _type, owner, rvn, fence, leaseMs and holder, and preserves all others.
+// This package implements the item format of the .NET library DynaSharp.Coordination, and is tested
+// only against a Go imitation of that library. Both libraries can contend for one lock if they use
+// the same table, key attributes and TTL attribute. A compatible library uses the attributes _type,
+// owner, rvn, fence, leaseMs and holder, and preserves all others.
 //
 //   - Do not use TTL if a resource stores the lock's tokens. The .NET client restarts at token 1 after
 //     the item is deleted.
@@ -75,4 +76,6 @@
 //
 // A waiting Acquire polls the table about three times per lease, or every ten seconds for long
 // leases. It polls about twice as often if other waiting processes keep getting the lock first.
+// A waiter notices a release only at its next poll, so use [WithPollInterval] if locks are held
+// briefly.
 package lockkit

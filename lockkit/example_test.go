@@ -4,6 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -136,41 +140,48 @@ func ExampleLease_Write() {
 	// 2 not written: no lease
 }
 
-// This service exits if its handler fails. After an ElectionError, here a missing table, it
-// waits for an operator to fix the cause and contends again.
+// This service contends again after its handler fails. It exits after a signal, or after an
+// ElectionError, which a retry cannot fix.
 func ExampleLockTable_RunAsLeader() {
-	ctx, client := context.Background(), locktest.New().Client()
-	locks, err := lockkit.New(client, "shop")
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	// Without a logger, the election retries transient errors silently.
+	locks, err := lockkit.New(exampleTable(ctx), "shop", lockkit.WithHolderLabel("sweeper-7d4f"), lockkit.WithLogger(slog.Default()))
 	if err != nil {
 		panic(err)
 	}
+	terms := 0
 	work := func(ctx context.Context) error {
-		lease, err := lockkit.LeaseFromContext(ctx)
-		if err != nil {
-			return err
+		terms++
+		fmt.Println("leading in term", terms)
+		if terms == 1 {
+			return errors.New("cannot read orders")
 		}
-		fmt.Println("leading, with a token for each write:", lease.Token() > 0)
-		return errors.New("cannot read orders")
-	}
-	pause := func() { // a real service would wait a minute, or until ctx is canceled
-		if err := locktest.CreateTable(ctx, client, "shop", "pk", "sk"); err != nil {
-			panic(err)
-		}
+		stop() // simulates a signal
+		<-ctx.Done()
+		return ctx.Err()
 	}
 	for {
 		err := locks.RunAsLeader(ctx, "order-sweeper", 30*time.Second, work)
-		if election, ok := errors.AsType[*lockkit.ElectionError](err); ok {
-			fmt.Println("election failed for", election.Lock)
-			pause()
-			continue
+		if ctx.Err() != nil {
+			fmt.Println("shut down")
+			return
 		}
-		fmt.Println("stopped:", err)
-		break
+		if _, permanent := errors.AsType[*lockkit.ElectionError](err); permanent {
+			fmt.Println("exiting:", err)
+			return
+		}
+		fmt.Println("handler failed:", err)
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Millisecond): // a real service pauses for several seconds
+		}
 	}
 	// Output:
-	// election failed for order-sweeper
-	// leading, with a token for each write: true
-	// stopped: cannot read orders
+	// leading in term 1
+	// handler failed: cannot read orders
+	// leading in term 2
+	// shut down
 }
 
 func ExampleLockTable_State() {

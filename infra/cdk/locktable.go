@@ -130,7 +130,9 @@ func LockTableFromName(scope constructs.Construct, id string, existing *Existing
 	return this, nil
 }
 
-// Environment returns the environment variables that point a function to the table.
+// Environment returns the environment variables that point a function to the table. Jobs read them
+// automatically. A function that uses package lockkit directly must pass their values to
+// lockkit.New, as docs/lock.md shows. The sort key is "none" if the table has no sort key.
 func (t *LockTable) Environment() map[string]string {
 	env := map[string]string{"SOLOTICK_LOCK_TABLE": *t.Table.TableName(), "SOLOTICK_LOCK_PARTITION_KEY": t.PartitionKey, "SOLOTICK_LOCK_SORT_KEY": t.SortKey}
 	if t.SortKey == "" {
@@ -142,8 +144,9 @@ func (t *LockTable) Environment() map[string]string {
 	return env
 }
 
-// GrantLock lets a role acquire, renew, release and check one job's lock, and
-// nothing else in the table.
+// GrantLock lets a role acquire, renew, release and check one lock, and nothing else in the
+// table. A job's lock has the job's name. The name must be exact; docs/lock.md has a policy for
+// all locks with a prefix.
 func (t *LockTable) GrantLock(to awsiam.IGrantable, jobName string) {
 	t.grant(to, "ForAllValues:StringEquals", []string{"LOCK#" + jobName}, "dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem")
 }

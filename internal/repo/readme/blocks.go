@@ -1,7 +1,10 @@
 package readme
 
 import (
+	"encoding/json"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -31,4 +34,33 @@ func Commands(tb testing.TB, file, name string) (commands []string) {
 		commands = append(commands, strings.TrimSpace(command))
 	}
 	return commands
+}
+
+// Build compiles a program in the module at the given directory, and returns the executable's
+// path. A build overlay adds the program to the module without changing the source tree.
+func Build(tb testing.TB, module, program string) string {
+	tb.Helper()
+	module, err := filepath.Abs(module)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	dir := tb.TempDir()
+	source := filepath.Join(dir, "main.go")
+	overlay := filepath.Join(dir, "overlay.json")
+	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(module, "sample", "main.go"): source}})
+	if err != nil {
+		tb.Fatal(err)
+	}
+	for path, content := range map[string][]byte{source: []byte(program), overlay: replace} {
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			tb.Fatal(err)
+		}
+	}
+	executable := filepath.Join(dir, "sample")
+	build := exec.CommandContext(tb.Context(), "go", "build", "-overlay", overlay, "-ldflags=-s -w", "-o", executable, "./sample")
+	build.Dir = module
+	if out, err := build.CombinedOutput(); err != nil {
+		tb.Fatalf("%v\n%s", err, out)
+	}
+	return executable
 }

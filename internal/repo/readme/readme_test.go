@@ -35,7 +35,7 @@ func sourceFile(code string) string {
 	lines := []string{"package example"}
 	for _, path := range []string{
 		"context", "database/sql", "errors", "fmt", "slices", "strings", "time", sdk + "/aws", sdk + "/service/dynamodb", sdk + "/service/dynamodb/types",
-		module, module + "/lockkit", module + "/lockkit/fence", module + "/lockkit/singleton/job",
+		module, module + "/lockkit", module + "/lockkit/fence", module + "/lockkit/singleton", module + "/lockkit/singleton/job",
 	} {
 		if strings.Contains(code, filepath.Base(path)+".") {
 			lines = append(lines, "import "+strconv.Quote(path))
@@ -65,6 +65,8 @@ func TestExamplesCompile(t *testing.T) {
 		if len(found) == 0 {
 			t.Errorf("%s has no Go example", page)
 		}
+		// This module does not depend on the CDK, so a test in infra/cdk builds the CDK apps.
+		found = slices.DeleteFunc(found, func(code string) bool { return strings.Contains(code, "github.com/aws/aws-cdk-go/") })
 		programs = append(programs, found...)
 	}
 	dir := t.TempDir()
