@@ -51,8 +51,10 @@ func (w pagerWatch) pageDeadline() time.Time {
 	if w.overtakes() { // the last successful run excuses the ticks of the next minute
 		tick = w.NextDue(w.job, tick)
 	}
+	// A Go function keeps its variables during a bypass, so the observer sees only that its ticks are missing.
+	showsBypass := w.cause == "rollback" || (w.cause == "bypass" && !strings.HasSuffix(w.plan.Kind, "Go"))
 	switch next := w.NextDue(w.job, tick); {
-	case w.cause == "delete", slices.Contains(unlocked, w.cause): // a second check may have to confirm the loss
+	case w.cause == "delete", showsBypass: // a second check may have to confirm the loss
 		return later(tick.Add(w.grace), w.began.Add(overdue.Every)).Add(check)
 	case w.plan.AlertAfter > 0 && w.cause != "disable":
 		return tick.Add(w.plan.AlertAfter + check)

@@ -225,7 +225,7 @@ func (y *year) followAdvice(j *yearJob) {
 	previous := ""
 	for range 30 {
 		remedy, found := y.firstRemedy(j)
-		if !found {
+		if !found || j.ranUnderEarlierLock(remedy) {
 			y.requireNoLostTicks(j)
 			return
 		}
@@ -254,6 +254,22 @@ func (y *year) firstRemedy(j *yearJob) (remedy adviceStep, found bool) {
 	return steps[i], true
 }
 
+// ranUnderEarlierLock reports whether a remedy is for a tick that ran before a rename, and says to check the log
+// first. The new lock lists no work for that tick, so the operator has nothing to run or close.
+func (j *yearJob) ranUnderEarlierLock(remedy adviceStep) bool {
+	_, to := remedyPeriod(remedy.Command)
+	ran := len(j.ticksDoneFor(remedy)) > 0
+	return ran && to.Before(j.lockSince) && saysCheckLog.MatchString(remedy.Text)
+}
+
+// ticksDoneFor returns the ticks of a remedy whose work the log shows.
+func (j *yearJob) ticksDoneFor(remedy adviceStep) []time.Time {
+	from, to := remedyPeriod(remedy.Command)
+	return j.ticksWith(func(tick *yearTick) bool {
+		return tick.effects > 0 && !tick.due.Before(from) && !tick.due.After(to)
+	})
+}
+
 func (y *year) requireNoLostTicks(j *yearJob) {
 	if lost := j.lostTicks(); len(lost) > 0 && j.isPlain() {
 		y.violation("why has no remedy for the lost ticks %v: %s", lost, y.Solotick("why", j.function.Name))
@@ -263,10 +279,7 @@ func (y *year) requireNoLostTicks(j *yearJob) {
 // applyRemedy runs a remedy. If the advice says to check the log, and the log shows that some of
 // the ticks ran, the operator closes those ticks instead.
 func (y *year) applyRemedy(j *yearJob, remedy adviceStep) {
-	from, to := remedyPeriod(remedy.Command)
-	done := j.ticksWith(func(tick *yearTick) bool {
-		return tick.effects > 0 && !tick.due.Before(from) && !tick.due.After(to)
-	})
+	done := j.ticksDoneFor(remedy)
 	if len(done) > 0 && saysCheckLog.MatchString(remedy.Text) {
 		for _, due := range done {
 			y.Solotick("progress", j.function.Name, "--close", "--tick", due.Format(time.RFC3339), "--reason", "ran")

@@ -78,6 +78,7 @@ type yearJob struct {
 	trigger    string // empty if the job runs after another job
 	catchesUp  bool   // a run also does the work of the ticks that the job missed
 	inPipeline bool
+	lockSince  time.Time // when a rename gave the job its lock, or zero
 
 	triggerOff bool
 	dropsTicks bool // the trigger is enabled, but delivers nothing
@@ -154,13 +155,14 @@ func (j *yearJob) changeLock() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.completed = false
+	j.lockSince = time.Now()
 }
 
-// recordDue adds a tick. A plain function may drop the tick if it is paused or its trigger is off.
+// recordDue adds a tick. A plain function may drop the tick if it is paused or retired, or its trigger is off.
 func (j *yearJob) recordDue(due time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	stopped := j.triggerOff || j.paused
+	stopped := j.triggerOff || j.paused || j.retired
 	j.ticks = append(j.ticks, &yearTick{due: due, excused: stopped && j.isPlain()})
 }
 

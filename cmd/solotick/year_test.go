@@ -120,6 +120,9 @@ func (y *year) duplicateEvents() {
 
 // step simulates ten minutes: first the ticks, then the observer's checks, and then the agenda.
 func (y *year) step(now time.Time) {
+	for _, j := range y.filterJobs(func(j *yearJob) bool { return j.schedule.isDue(now) }) {
+		j.recordDue(now)
+	}
 	due := y.filterJobs(func(j *yearJob) bool { return !j.retired && j.schedule.isDue(now) })
 	if len(due) > 0 {
 		y.fireTicks(now, due)
@@ -142,7 +145,6 @@ func (y *year) fireTicks(now time.Time, due []*yearJob) {
 	y.Until(now)
 	var deployments []*yearJob
 	for _, j := range due {
-		j.recordDue(now)
 		if j.triggerOff || j.dropsTicks || j.trigger == "" {
 			continue
 		}
