@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // mayStayMissing has the exemptions for work that no report needs to list.
@@ -66,9 +68,26 @@ func (o *onCall) mayRepeat(d simulation.Due) bool {
 // entries from a pause or a skip.
 func (o *onCall) mayLookHealthy(d simulation.Due) bool {
 	skipped := o.anyPeriod(func(p faultPeriod) bool { return d.At.After(p.doneBefore) && !d.At.After(p.doneAfter) }, "skip")
-	// If the first attempts left no record, the only evidence is that the pause rejected Lambda's retry.
-	retryPaused := o.dueDuring(d.At, "init", "outage") && o.dueDuring(d.At.Add(3*time.Minute), "pause")
+	// If the first attempts recorded no failure, the only evidence is that the pause rejected Lambda's retry.
+	retryPaused := o.dueDuring(d.At.Add(3*time.Minute), "pause") && (o.dueDuring(d.At, "init", "outage") || o.onlyOverlapped(d))
 	return skipped || retryPaused || o.dueDuring(d.At, "pause")
+}
+
+// onlyOverlapped reports whether the overlap policy skipped a tick, and none of the tick's attempts failed.
+func (o *onCall) onlyOverlapped(d simulation.Due) (skipped bool) {
+	entries, err := o.client.History.List(o.Context(), o.lock, history.Query{From: d.At, To: d.At.Add(time.Minute - time.Second)})
+	o.Must(err)
+	for _, e := range entries {
+		run, _ := e.Detail.(events.RunEnded)
+		switch singleton.Outcome(run.Outcome) {
+		case singleton.Skipped:
+			skipped = true
+		case singleton.Paused:
+		default:
+			return false
+		}
+	}
+	return skipped
 }
 
 // mayBeDropped is the exemption for evidence that has expired, because the limit of newer skipped items or
