@@ -9,7 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// CheckAfter returns the result of [Graph.Check] for each job; see [NewGraph].
+// CheckAfter returns the result of [Graph.Check] for each job; see [NewGraph]. Released versions of
+// infra/cdk call it.
 func CheckAfter(specs []job.Spec, now time.Time, adopted ...string) []error {
 	g := NewGraph(specs, adopted...)
 	errs := make([]error, len(specs))

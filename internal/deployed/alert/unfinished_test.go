@@ -14,7 +14,8 @@ import (
 
 // observe returns what a full check of an example's job finds.
 func observe(e unfinished.Example, j catalog.Job, now time.Time) Observation {
-	o := Observation{Report: e.Evidence.AddTo(health.Assess(j, e.Lock, e.Watched, time.Time{}, now)), Full: true}
+	in := health.Input{Job: j, Lock: e.Lock, Watched: e.Watched, Evidence: &e.Evidence, Now: now}
+	o := Observation{Report: health.Assess(in), Full: true}
 	if health.GapQueries(e.Lock, now) == nil {
 		return o
 	}

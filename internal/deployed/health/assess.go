@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Report is a job's state at one time. Its texts can contain a handler's error or an operator's
-// name, unescaped.
+// Report is a job's state at one time, as [Assess] returns it. Its texts can contain a handler's error or an
+// operator's name, unescaped.
 type Report struct {
 	Lock       control.State // see [Lock]
 	Phase      phase.Phase   // see [Phase]
@@ -39,25 +39,23 @@ type Report struct {
 	// Undelivered is the newest tick of a job with FinishWithin that should have arrived but is
 	// not on the lock item. The observer may start it after reading that the schedule is enabled.
 	Undelivered time.Time
-	// Waiting is set by [Report.WithUpstream] while a job with After waits for its upstream jobs.
+	// Waiting is set by [Pipeline.Complete] while a job with After waits for its upstream jobs.
 	Waiting *Waiting
-	// Missed is set by [Report.WithLedger], oldest first. It omits the ticks that make the job overdue or
+	// Missed is oldest first, and needs [Input.Evidence]. It omits the ticks that make the job overdue or
 	// failing. MissedPending reports that more ticks seem to be missed, but are too recent to be sure.
 	Missed        []MissedTicks
 	MissedPending bool
-	MissedUnread  error // set by a caller that cannot read the ledger or the closures
-	HistoryUnread error // see [Report.WithoutCompletions]
-	// Closures is set by [Report.WithClosures]. Closed is the closure without which the job would be
-	// failing or overdue, or nil.
-	Closures Closures
-	Closed   *Closure
+	MissedUnread  error // the ledger or the closures could not be read
+	HistoryUnread error // see [Report.withoutCompletions]
+	Closures      Closures
+	Closed        *Closure // the closure without which the job would be failing or overdue, or nil
 	// Unread is the error from reading the job or an upstream job. A [Lookup] can set it.
 	Unread error
 
 	watched   history.Watched
 	delivered time.Time
 	at        time.Time // the time of the report
-	freed     time.Time // see [Report.WithFreed]
+	freed     time.Time // see [Report.FreedQuery]
 
 	ledger       ledger
 	missed       tickList      // all missed ticks, including closed ones
@@ -73,12 +71,29 @@ type Report struct {
 	turnedOff bool // an alert reports the disabled trigger
 }
 
-// Assess returns a job's state. The watched argument is zero if no observer has seen the job. The
-// delivered argument is the newest tick that the schedule delivered, or zero if it is unknown; see
-// [catalog.Job.NeedsDelivered]. An unknown tick can delay an overdue report but cannot cause one.
-//
-// For a job with After, also call [Report.WithUpstream].
-func Assess(j Job, lock control.State, watched history.Watched, delivered, now time.Time) Report {
+// Assess returns a job's state. It ignores the upstream jobs of a job with After, because they need reports
+// too; see [Pipeline].
+func Assess(in Input) Report {
+	r := assessLock(in.Job, in.Lock, in.Watched, in.Delivered, in.Now)
+	e := in.Evidence
+	if e == nil {
+		return r
+	}
+	// The order matters. Completions move Done, from which the missed ticks are counted, and closures hide
+	// what the earlier steps have found.
+	if _, needed := r.CompletionQuery(); needed {
+		r = r.withCompletions(e.Completions)
+	}
+	if _, unanswered := r.CompletionQuery(); unanswered && r.Done.IsZero() && e.HistoryUnread != nil {
+		r = r.withoutCompletions(e.HistoryUnread)
+	}
+	r.freed = freedAt(e.LastDone)
+	r.MissedUnread = e.MissedUnread
+	return r.withLedger(e.Ledger).withClosures(e.Closures)
+}
+
+// assessLock returns the state that the lock item and the schedule show.
+func assessLock(j Job, lock control.State, watched history.Watched, delivered, now time.Time) Report {
 	lock = Lock(j, lock, now)
 	j.Deployed = Deployed(j, watched)
 	j, off, turnedOff := offState(j, lock, watched, now)

@@ -81,11 +81,10 @@ func (c Closure) hides(e Entry) bool {
 	return includesStart && c.includes(e.Last) && !evidenceIsNewer
 }
 
-// WithClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
-// Call it after [Report.WithLedger].
+// withClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
 //
 // It sets Closed to the last closure that it applied, if the job is then neither failing nor overdue.
-func (r Report) WithClosures(all Closures) Report {
+func (r Report) withClosures(all Closures) Report {
 	r.Closures = all
 	var lastApplied *Closure
 	// A closure cannot end a failure that comes from the settings, an unfinished tick or an invalid pause.
@@ -188,7 +187,7 @@ func (r Report) CheckClose(first, last time.Time) error {
 		return ErrUseSkip
 	}
 	// Apply the closure to a copy of the report, and see whether anything changes.
-	closed := r.WithClosures(append(slices.Clip(r.Closures), c))
+	closed := r.withClosures(append(slices.Clip(r.Closures), c))
 	same := func(a, b Entry) bool { return a.Kind == b.Kind && a.Count == b.Count && a.First.Equal(b.First) }
 	sameList := slices.EqualFunc(r.Unfinished().All(), closed.Unfinished().All(), same)
 	if closed.Failure == r.Failure && sameList {

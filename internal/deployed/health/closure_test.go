@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -16,10 +15,10 @@ import (
 func TestClosureOfJobWithoutSchedule(t *testing.T) {
 	spec := job.Spec{Name: "report", ExpectedInterval: time.Hour, Timeout: time.Minute}
 	j := catalog.FromManifest(manifest.Job{Spec: spec, Function: "report" + trigger.LocalAlias})
-	r := health.Assess(j, control.State{Tick: hour(9)}, history.Watched{}, time.Time{}, listedAt)
 
 	for last, want := range map[int]time.Time{9: hour(10), 10: hour(11), 12: {}} {
-		closed := r.WithClosures(health.Closures{{First: hour(9), Last: hour(last), At: listedAt}})
+		evidence := &health.StoredEvidence{Closures: health.Closures{{First: hour(9), Last: hour(last), At: listedAt}}}
+		closed := health.Assess(health.Input{Job: j, Lock: control.State{Tick: hour(9)}, Evidence: evidence, Now: listedAt})
 		if !closed.Overdue.Truncate(time.Minute).Equal(want) {
 			t.Errorf("closed up to hour %d: overdue since %v, want %v", last, closed.Overdue, want)
 		}

@@ -21,16 +21,9 @@ const (
 	KindGap               // see [control.Gap]
 	KindIgnoredError      // see [control.IgnoredError]
 	KindSkippedItems      // the ticks that skipped one set of keys
-	kindCount
-)
 
-// Kinds returns every kind, so that a report's test can require a case for each.
-func Kinds() (all []Kind) {
-	for k := range kindCount {
-		all = append(all, k)
-	}
-	return all
-}
+	KindCount // the number of kinds, so that a report's test can require a case for each
+)
 
 // An Entry is one piece of a job's unfinished work.
 type Entry struct {

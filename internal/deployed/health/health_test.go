@@ -40,7 +40,7 @@ func TestJobIsTheSameFromEverySource(t *testing.T) {
 	lock := control.State{Prev: &control.Record{Started: noon, Ended: noon, Outcome: "completed"}}
 	for name, j := range map[string]health.Job{"installation": discovered, "observer": observed, "up": local} {
 		overdue := func(after time.Duration) bool {
-			return !health.Assess(j, lock, history.Watched{}, time.Time{}, noon.Add(after)).Overdue.IsZero()
+			return !health.Assess(health.Input{Job: j, Lock: lock, Now: noon.Add(after)}).Overdue.IsZero()
 		}
 		if !j.Adopted() || !j.Tickless || j.NeedsDelivered() || overdue(68*time.Minute) || !overdue(69*time.Minute) {
 			t.Errorf("%s: %+v", name, j)
@@ -69,7 +69,7 @@ func TestAssessFindsMissedTicks(t *testing.T) {
 		"schedule is switched off": {spec: long, trigger: history.TriggerDisabled},
 	} {
 		c.lock.Tick = done
-		r := health.Assess(catalog.FromManifest(manifest.Job{Spec: c.spec}), c.lock, history.Watched{Trigger: c.trigger}, time.Time{}, now)
+		r := health.Assess(health.Input{Job: catalog.FromManifest(manifest.Job{Spec: c.spec}), Lock: c.lock, Watched: history.Watched{Trigger: c.trigger}, Now: now})
 		if !r.Overdue.Equal(c.overdue) || !r.Undelivered.Equal(c.undelivered) || (r.Cause == "") != c.overdue.IsZero() {
 			t.Errorf("%s: %+v", name, r)
 		}
@@ -95,7 +95,7 @@ func TestPhaseOfJobWithPartitions(t *testing.T) {
 		"one died after Commit":   {[]control.Partition{holder(noon, time.Hour), delayed}, phase.Delayed, later},
 	} {
 		lock := control.State{CursorTick: noon, Chain: &control.Chain{Tick: noon}, Partitions: c.partitions}
-		if r := health.Assess(catalog.FromTable("report"), lock, history.Watched{}, time.Time{}, noon); r.Phase != c.want || !r.NextAttempt.Equal(c.next) {
+		if r := health.Assess(health.Input{Job: catalog.FromTable("report"), Lock: lock, Now: noon}); r.Phase != c.want || !r.NextAttempt.Equal(c.next) {
 			t.Errorf("%s: %s, next attempt %s", name, r.Phase, r.NextAttempt)
 		}
 	}

@@ -7,7 +7,7 @@ type Level int
 
 // The levels, worst first.
 const (
-	Unknown    Level = iota // the job has no completed tick, and its history cannot show why; see [Report.WithoutCompletions]
+	Unknown    Level = iota // the job has no completed tick, and its history cannot show why
 	Blocked                 // the job cannot run until an operator corrects it
 	Overdue                 // see [Report.Overdue] and [Report.EarlyPage]
 	Failing                 // see [Report.Failure]
@@ -44,9 +44,6 @@ func (l Level) Unhealthy() bool { return l <= Incomplete }
 
 // NeedsAttention reports whether the job needs an operator. No report decides that by itself.
 func (r Report) NeedsAttention() bool { return r.Level().Unhealthy() }
-
-// NothingToDo reports whether the job is healthy, and is known to have no unfinished work.
-func (r Report) NothingToDo() bool { return r.Level() == Healthy && r.Unfinished().Empty() }
 
 // Problem says why a job is [Blocked], or returns "".
 func (r Report) Problem() string { return r.job.Problem }

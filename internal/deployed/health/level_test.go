@@ -39,7 +39,7 @@ func TestLevelsAreOrderedWorstFirst(t *testing.T) {
 		}
 		j := catalog.FromManifest(manifest.Job{Spec: spec, Disabled: c.disabled})
 		j.Problem = c.problem
-		level := health.Assess(j, c.lock, history.Watched{Trigger: c.trigger}, time.Time{}, noon.Add(time.Minute)).Level()
+		level := health.Assess(health.Input{Job: j, Lock: c.lock, Watched: history.Watched{Trigger: c.trigger}, Now: noon.Add(time.Minute)}).Level()
 		if level.String() != c.word || level.Unhealthy() != c.unhealthy || level <= worse {
 			t.Errorf("%s: got %s, after %s", c.word, level, worse)
 		}

@@ -82,7 +82,7 @@ func bounded(entries []Entry, incomplete bool) List {
 }
 
 // Unfinished lists the job's unfinished work. Every report presents this list, and [Report.Level]
-// depends on it. A result of [Assess] knows only the lock item; package records adds the other evidence.
+// depends on it. Without [Input.Evidence], it has only the work that the lock item shows.
 func (r Report) Unfinished() List {
 	entries := slices.Concat(r.missedEntries(), r.workLeftEntries(), r.gapEntries(), r.ignoredEntries())
 	entries = slices.DeleteFunc(entries, r.Closures.hide)

@@ -12,7 +12,6 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/repo/unfinished"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -27,15 +26,18 @@ func hour(n int) time.Time { return time.Date(2030, 1, 1, n, 0, 0, 0, time.UTC) 
 var listedAt = hour(12).Add(30 * time.Minute)
 
 // hourly assesses a job. A plain job does not catch up.
-func hourly(plain bool, lock control.State, evidence records.Evidence) health.Report {
+func hourly(plain bool, lock control.State, evidence health.StoredEvidence) health.Report {
 	m := manifest.Job{Spec: job.Spec{Name: "report", Schedule: "cron(0 * * * ? *)", Timeout: time.Minute}, Function: "report"}
 	if plain {
 		m.Function += trigger.LocalAlias
 	}
 	j := catalog.FromManifest(m)
 	watched := health.Watched(j, history.Watched{}, lock, hour(0))
-	return evidence.AddTo(health.Assess(j, lock, watched, time.Time{}, listedAt))
+	return health.Assess(health.Input{Job: j, Lock: lock, Watched: watched, Evidence: &evidence, Now: listedAt})
 }
+
+// nothingToDo reports whether a job is healthy, and is known to have no unfinished work.
+func nothingToDo(r health.Report) bool { return r.Level() == health.Healthy && r.Unfinished().Empty() }
 
 func failedRun(tick int) *control.Record {
 	return &control.Record{Tick: hour(tick), Started: hour(tick), Ended: hour(tick), Outcome: "failed", Err: "no"}
@@ -118,12 +120,12 @@ func TestUnfinished(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := hourly(c.plain, c.lock, records.Evidence{Closures: c.closures})
+			r := hourly(c.plain, c.lock, health.StoredEvidence{Closures: c.closures})
 			if got := summarize(r.Unfinished()); !slices.Equal(got, c.want) || r.Level() != c.level {
 				t.Errorf("got %s with %q, want %s with %q", r.Level(), got, c.level, c.want)
 			}
-			if want := len(c.want) == 0; r.NothingToDo() != want {
-				t.Errorf("NothingToDo() = %t, want %t", !want, want)
+			if want := len(c.want) == 0; nothingToDo(r) != want {
+				t.Errorf("nothingToDo() = %t, want %t", !want, want)
 			}
 		})
 	}
@@ -134,16 +136,15 @@ func TestListIsBounded(t *testing.T) {
 	for n := range health.MaxEntries + 1 {
 		lock.Skipped = append(lock.Skipped, skips(fmt.Sprint(n), -n)...)
 	}
-	list := hourly(false, lock, records.Evidence{}).Unfinished()
+	list := hourly(false, lock, health.StoredEvidence{}).Unfinished()
 	if oldest := list.Of(hour(-health.MaxEntries)); len(list.Entries) != health.MaxEntries || !list.Incomplete || len(oldest.Entries) != 1 {
 		t.Errorf("got %d entries, Incomplete %t, and %q for the oldest tick", len(list.Entries), list.Incomplete, summarize(oldest))
 	}
 }
 
 func TestUnreadableEvidenceIsNotNothingToDo(t *testing.T) {
-	r := hourly(true, control.State{Tick: hour(12)}, records.Evidence{})
-	r.MissedUnread = errors.New("denied")
-	if r.NothingToDo() || !r.Unfinished().Incomplete {
+	r := hourly(true, control.State{Tick: hour(12)}, health.StoredEvidence{MissedUnread: errors.New("denied")})
+	if nothingToDo(r) || !r.Unfinished().Incomplete {
 		t.Error("the list counts as empty")
 	}
 }
@@ -162,7 +163,7 @@ func TestCheckClose(t *testing.T) {
 		"part of a gap":               {lock: gap, first: 5, last: 6, want: health.ErrNothingToClose},
 		"tick that a run would cover": {lock: gap, first: 4, last: 12, want: health.ErrUseSkip},
 	} {
-		if err := hourly(c.plain, c.lock, records.Evidence{}).CheckClose(hour(c.first), hour(c.last)); !errors.Is(err, c.want) {
+		if err := hourly(c.plain, c.lock, health.StoredEvidence{}).CheckClose(hour(c.first), hour(c.last)); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
@@ -171,11 +172,12 @@ func TestCheckClose(t *testing.T) {
 func TestEveryKindHasTextRemedyAndClosure(t *testing.T) {
 	for _, example := range unfinished.Examples(t) {
 		e, r := example.Entry, example.Report
-		if e.Label() == "" || e.Text() == "" || e.Advice() == "" || len(e.Steps("report")) == 0 || r.NothingToDo() {
+		if e.Label() == "" || e.Text() == "" || e.Advice() == "" || len(e.Steps("report")) == 0 || nothingToDo(r) {
 			t.Errorf("kind %d lacks a label, a text or a remedy: %+v", e.Kind, e)
 		}
-		closed := r.WithClosures(health.Closures{{First: e.First, Last: e.Last, At: unfinished.Now}})
-		if closed.NothingToDo() != e.Closable {
+		example.Evidence.Closures = health.Closures{{First: e.First, Last: e.Last, At: unfinished.Now}}
+		closed := health.Assess(health.Input{Job: example.Job, Lock: example.Lock, Watched: example.Watched, Evidence: &example.Evidence, Now: unfinished.Now})
+		if nothingToDo(closed) != e.Closable {
 			t.Errorf("%s: Closable is %t, but a closure leaves %q", e.Kind, e.Closable, summarize(closed.Unfinished()))
 		}
 	}
@@ -185,7 +187,7 @@ func TestEveryKindHasTextRemedyAndClosure(t *testing.T) {
 func TestWithRunsListsIgnoredErrorUntilRerun(t *testing.T) {
 	run := events.RunEnded{Header: events.Header{Tick: hour(9), At: hour(9)}, Outcome: "completed", Warning: "the handler returned success, but its loop had failed: no"}
 	rerun := events.RunEnded{Header: events.Header{Tick: hour(9), At: hour(10)}, Outcome: "completed", Forced: true}
-	r := hourly(false, control.State{Tick: hour(12)}, records.Evidence{})
+	r := hourly(false, control.State{Tick: hour(12)}, health.StoredEvidence{})
 	if got := r.WithRuns([]history.Entry{{Detail: run}}).Unfinished().Of(hour(9)).Entries; len(got) != 1 || got[0].Ignored.Err != "no" {
 		t.Errorf("got %+v, want the ignored error", got)
 	}
@@ -197,7 +199,7 @@ func TestWithRunsListsIgnoredErrorUntilRerun(t *testing.T) {
 func TestCompletionThatLockLacksOffersNoRun(t *testing.T) {
 	lock := control.State{Tick: hour(11), Owner: "a", Lease: time.Minute, Renewed: hour(12), Run: &control.Record{Tick: hour(12), Started: hour(12)}}
 	run := events.RunEnded{Header: events.Header{Tick: hour(12), At: hour(12)}, Outcome: "completed"}
-	list := hourly(true, lock, records.Evidence{}).WithRuns([]history.Entry{{Detail: run}}).Unfinished()
+	list := hourly(true, lock, health.StoredEvidence{}).WithRuns([]history.Entry{{Detail: run}}).Unfinished()
 	if steps := list.Entries[0].Steps("report"); len(list.Entries) != 1 || len(steps) != 1 || steps[0].Args[0] != "progress" {
 		t.Errorf("got %q with the steps %q", summarize(list), steps)
 	}

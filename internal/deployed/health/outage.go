@@ -62,7 +62,7 @@ func (r Report) dueInOutage(o Outage) tickList {
 }
 
 // OutageTicks completes the outage of a job whose trigger works again. It omits the ticks that are completed, running,
-// listed or closed. Call [Report.WithClosures] first.
+// listed or closed. The report needs [Input.Evidence].
 func (r Report) OutageTicks(o Outage, entries []history.Entry) Outage {
 	o.job = r.job
 	ticks := r.dueInOutage(o).without(r.Done)

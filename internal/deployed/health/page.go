@@ -230,7 +230,7 @@ func earliest(times ...time.Time) time.Time {
 	return slices.MinFunc(times, time.Time.Compare)
 }
 
-// FreedQuery returns the history that [Report.WithFreed] needs. It reports true only if a failed run has replaced the
+// FreedQuery returns the history for [StoredEvidence.LastDone]. It reports true only if a failed run has replaced the
 // last completed run on the lock item, and the job would page unless that run was slow enough to skip ticks.
 func (r Report) FreedQuery() (_ history.Query, needed bool) {
 	mayBeExcused := r.Failure != "" && r.at.Sub(r.Done) < r.job.RetryWindow+overdue.Every
@@ -241,14 +241,15 @@ func (r Report) FreedQuery() (_ history.Query, needed bool) {
 	return history.Query{From: r.Done, To: r.Done, Limit: 10}, page.Rule == ByNextTick && page.Due
 }
 
-// WithFreed adds the time at which the last completed tick released the lock; see [Report.FreedQuery].
-func (r Report) WithFreed(entries []history.Entry) Report {
+// freedAt returns the time at which the last completed tick released the lock, or zero. The entries are the
+// results of [Report.FreedQuery].
+func freedAt(entries []history.Entry) (freed time.Time) {
 	for _, run := range endedRuns(entries) {
 		if completes(run) && !run.Forced {
-			r.freed = run.At
+			freed = run.At
 		}
 	}
-	return r
+	return freed
 }
 
 // Overtaken returns the newest missed ticks that page by the default rule, although the next tick completed so soon

@@ -15,7 +15,7 @@ import (
 const replayPeriod = 24 * time.Hour
 
 // ReplayQueries returns the history that [Report.Replayed] needs. It returns nil unless the schedule has been
-// edited, disabled or enabled since the last replay. Call [Report.WithLedger] first.
+// edited, disabled or enabled since the last replay. The report needs [Input.Evidence].
 func (r Report) ReplayQueries() []history.Query {
 	previousChange := fromMilli(r.ledger.Replayed)
 	firstCheck := previousChange.IsZero()

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -35,7 +34,7 @@ func TestCauseNamesWaitThatOutlastsThePeriod(t *testing.T) {
 	now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
 	end := now.Add(48 * time.Hour)
 	s := control.State{WaitUntil: end, Chain: &control.Chain{Tick: now.Add(-time.Hour), Deadline: now, NextAttempt: end, Invocations: 2, PeriodAttempts: 2}}
-	cause := health.Assess(catalog.FromTable("mail"), s, history.Watched{}, time.Time{}, now).Cause
+	cause := health.Assess(health.Input{Job: catalog.FromTable("mail"), Lock: s, Now: now}).Cause
 	if !strings.Contains(cause, end.Format(time.RFC3339)) || strings.Contains(cause, "observer") {
 		t.Errorf("cause %q, want the end of the wait and no continuation", cause)
 	}

@@ -19,7 +19,7 @@ const CheckLogFirst = "A tick without a recorded run may have run without the lo
 
 // String returns the kind's label.
 func (k Kind) String() string {
-	return [kindCount]string{
+	return [KindCount]string{
 		KindUnfinished:   "unfinished",
 		KindMissed:       "missed",
 		KindWorkLeft:     "work left",

@@ -57,10 +57,10 @@ func TestFailedRunBeforeScheduleEditIncludesOnlyItsTick(t *testing.T) {
 	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "rate(20 minutes)", Timeout: time.Minute}, Function: "export" + trigger.LocalAlias})
 	tick := minuteAt(23)
 	lock := control.State{Tick: minuteAt(22), Prev: &control.Record{Tick: tick, Started: tick, Ended: tick, Outcome: "failed"}}
-	report := Assess(j, lock, editedToRate, time.Time{}, minuteAt(35))
-	afterCheck := report.WithLedger(Ledger{}).Checked(Ledger{}, nil) // the run's events are lost
+	report := Assess(Input{Job: j, Lock: lock, Watched: editedToRate, Evidence: &StoredEvidence{}, Now: minuteAt(35)})
+	afterCheck := report.Checked(Ledger{}, nil) // the run's events are lost
 	for source, ranges := range map[string][]MissedTicks{
-		"lock item": report.WithLedger(Ledger{}).missedRanges,
+		"lock item": report.missedRanges,
 		"ledger":    readLedger(afterCheck, report.watched, false, report.at).ticks.ranges(),
 	} {
 		if len(ranges) != 1 || !ranges[0].Includes(tick) || ranges[0].Includes(minuteAt(22)) || ranges[0].Includes(minuteAt(24)) {

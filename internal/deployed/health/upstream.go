@@ -28,11 +28,6 @@ type Waiting struct {
 // Lookup returns the result of [Assess] for a lock's name. It reports false for an unknown job.
 type Lookup func(name string) (Report, bool)
 
-// WithUpstream is [Pipeline.Complete] for a single job.
-func (r Report) WithUpstream(lookup Lookup, now time.Time) Report {
-	return (&Pipeline{Lookup: lookup, Now: now}).Complete(r)
-}
-
 // Pipeline completes the reports of jobs with After. It looks up each upstream job once, so use
 // one Pipeline for all jobs. It is not safe for concurrent use.
 type Pipeline struct {

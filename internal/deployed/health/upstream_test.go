@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -15,12 +14,13 @@ func TestAfterWaitsForUpstreamHandlerThatHasCommitted(t *testing.T) {
 	tick := time.Date(2030, 1, 2, 2, 0, 0, 0, time.UTC)
 	at := tick.Add(time.Hour)
 	assess := func(spec job.Spec, lock control.State) Report {
-		return Assess(catalog.FromManifest(manifest.Job{Spec: spec}), lock, history.Watched{}, time.Time{}, at)
+		return Assess(Input{Job: catalog.FromManifest(manifest.Job{Spec: spec}), Lock: lock, Now: at})
 	}
 	upstream := assess(job.Spec{Name: "import", Schedule: "cron(0 2 * * ? *)", FinishWithin: 3 * time.Hour},
 		control.State{Tick: tick, Owner: "holder", Renewed: at, Lease: time.Minute, Run: &control.Record{Tick: tick}})
 	r := assess(job.Spec{Name: "report", After: "import", FinishWithin: 10 * time.Minute}, control.State{Tick: tick.AddDate(0, 0, -1)})
-	r = r.WithUpstream(func(string) (Report, bool) { return upstream, true }, at)
+	pipeline := Pipeline{Lookup: func(string) (Report, bool) { return upstream, true }, Now: at}
+	r = pipeline.Complete(r)
 	if !r.Overdue.IsZero() || r.Waiting == nil {
 		t.Errorf("overdue tick %s with the cause %q; waiting %v", r.Overdue, r.Cause, r.Waiting)
 	}

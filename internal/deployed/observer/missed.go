@@ -69,24 +69,23 @@ func (o *Observer) readHistory(ctx context.Context, job string, queries []histor
 	return entries, nil
 }
 
-// withLostWork adds the job's stored evidence of lost work to the result of a full check. If the job
+// withLostWork assesses a job again with its stored evidence of lost work, in a full check. If the job
 // tracks missed ticks, it then updates the ledger. Otherwise it looks for an unreported gap. It reads
 // nothing in another check, or if p.err is already set. A failed request sets the result's err.
-func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, w history.Watched) polledJob {
+func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, in health.Input) polledJob {
 	p.Full = c.full
 	if !c.full || p.err != nil {
 		return p
 	}
-	evidence, err := o.Records.ReadForCheck(ctx, p.job.Spec.Name, p.Report)
-	p.Report = evidence.AddTo(p.Report)
-	p.MissedUnread = err
+	in.Evidence = o.Records.ReadForCheck(ctx, in)
+	p.Report = health.Assess(in)
 	switch {
-	case err != nil:
-		p.err = err
+	case p.MissedUnread != nil:
+		p.err = p.MissedUnread
 	case p.TracksMissed():
-		p.err = o.recordCheck(ctx, p, evidence.Ledger)
+		p.err = o.recordCheck(ctx, p, in.Evidence.Ledger)
 	default:
-		p.Gap, p.err = o.unreportedGap(ctx, c, p, w)
+		p.Gap, p.err = o.unreportedGap(ctx, c, p, in.Watched)
 	}
 	if p.err == nil {
 		p.Outage, p.err = o.endedOutage(ctx, c, p)

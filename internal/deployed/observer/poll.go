@@ -285,7 +285,8 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	if c.full && expectsTicks && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
-	p.Report = health.Assess(j, lock, watched, delivered, p.at)
+	in := health.Input{Job: j, Lock: lock, Watched: watched, Delivered: delivered, Now: p.at}
+	p.Report = health.Assess(in)
 	p.assessed = true
 	// Report a disabled or removed trigger. An idle trigger is also off, but is not a problem.
 	if watched.Trigger != health.TriggerIdle {
@@ -296,13 +297,15 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	updated := withFindings(watched, j, lock, denial)
 	if p.err == nil && updated != watched {
 		o.storeFindings(ctx, j, lock, denial)
-		p.Report = health.Assess(j, lock, updated, delivered, p.at)
+		in.Watched = updated
+		p.Report = health.Assess(in)
 	}
-	// Forget an undelivered tick, so that it is not started, unless the schedule should have fired.
-	if p.err != nil || !p.schedule.fires {
-		p.Undelivered = time.Time{}
+	shouldHaveFired := p.err == nil && p.schedule.fires
+	p = o.withLostWork(ctx, c, p, in)
+	if !shouldHaveFired {
+		p.Undelivered = time.Time{} // so that the observer does not start the tick
 	}
-	return o.withLostWork(ctx, c, p, watched)
+	return p
 }
 
 // logJob logs a paused or overdue job. In a stack with per-job alarms, the line "job overdue" raises

@@ -57,10 +57,10 @@ func (o *Observer) abandonedWork(ctx context.Context, old catalog.Job, lock cont
 	watched, watchedErr := o.History.Watched(ctx, old.Spec.Name)
 	delivered, deliveredErr := o.History.Delivered(ctx, old.Spec.Name, watched.Changed)
 	old.Ends = cmp.Or(delivered, lock.Tick, time.Unix(0, 0)) // a later due time may have run under the new lock
-	report := health.Assess(old, lock, watched, delivered, time.Now())
-	evidence, err := o.Records.ReadForCheck(ctx, old.Spec.Name, report)
+	in := health.Input{Job: old, Lock: lock, Watched: watched, Delivered: delivered, Now: time.Now()}
+	in.Evidence = o.Records.ReadForCheck(ctx, in)
 	var texts []string
-	for _, e := range evidence.AddTo(report).Unfinished().Entries {
+	for _, e := range health.Assess(in).Unfinished().Entries {
 		if !e.Level.Unhealthy() || e.Ran || e.Remedy.Action == health.ResumeTick {
 			continue
 		}
@@ -75,7 +75,7 @@ func (o *Observer) abandonedWork(ctx context.Context, old catalog.Job, lock cont
 	if len(texts) > 0 {
 		clause = "work is unfinished: " + strings.Join(texts, "; ") + "; "
 	}
-	if cmp.Or(watchedErr, deliveredErr, err) != nil {
+	if cmp.Or(watchedErr, deliveredErr, in.Evidence.MissedUnread) != nil {
 		clause += "its missed ticks could not be read; "
 	}
 	return clause, reruns

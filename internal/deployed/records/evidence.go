@@ -4,46 +4,29 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// Evidence is what the table holds about a job's unfinished work, apart from the lock item.
-type Evidence struct {
-	Completions   []history.Entry // see [health.Report.CompletionQuery]
-	HistoryUnread error           // set if the query for Completions failed
-	LastDone      []history.Entry // see [health.Report.FreedQuery]
-	Ledger        health.Ledger
-	Closures      health.Closures
-}
-
-// AddTo completes a result of [health.Assess].
-func (e Evidence) AddTo(r health.Report) health.Report {
-	if _, needed := r.CompletionQuery(); needed {
-		r = r.WithCompletions(e.Completions)
-	}
-	if _, unanswered := r.CompletionQuery(); unanswered && r.Done.IsZero() && e.HistoryUnread != nil {
-		r = r.WithoutCompletions(e.HistoryUnread)
-	}
-	return r.WithFreed(e.LastDone).WithLedger(e.Ledger).WithClosures(e.Closures)
-}
-
-// Read returns the evidence for a result of [health.Assess]. After an error, it returns the parts that
-// it could read.
-func (s *Store) Read(ctx context.Context, job string, r health.Report) (Evidence, error) {
-	return s.read(ctx, job, r, r.Lock.Exists)
+// Read returns the evidence that [health.Assess] needs for an input that has none yet. After an error, it
+// returns the parts that it could read, with the error in MissedUnread.
+func (s *Store) Read(ctx context.Context, in health.Input) *health.StoredEvidence {
+	return s.read(ctx, in, in.Lock.Exists)
 }
 
 // ReadForCheck is like [Store.Read], but costs no request for a healthy job that catches up. It omits
 // such a job's older gaps and errors, and its unrecorded skips, which add nothing to its alerts. If the
 // history cannot be read, the job stays overdue, because an observer must not end that alert without proof.
-func (s *Store) ReadForCheck(ctx context.Context, job string, r health.Report) (Evidence, error) {
-	e, err := s.read(ctx, job, r, false)
+func (s *Store) ReadForCheck(ctx context.Context, in health.Input) *health.StoredEvidence {
+	e := s.read(ctx, in, false)
 	e.HistoryUnread = nil
-	return e, err
+	return e
 }
 
-func (s *Store) read(ctx context.Context, job string, r health.Report, withLedger bool) (e Evidence, _ error) {
+// read assesses the job with what it knows so far, to omit the requests that cannot change the report.
+func (s *Store) read(ctx context.Context, in health.Input, withLedger bool) *health.StoredEvidence {
+	job := in.Job.Spec.Name
+	r := health.Assess(in)
+	e := &health.StoredEvidence{}
 	var ledgerErr, closuresErr error
 	if q, needed := r.CompletionQuery(); needed {
 		e.Completions, e.HistoryUnread = s.history.List(ctx, job, q) // operators need not have Query
@@ -54,9 +37,11 @@ func (s *Store) read(ctx context.Context, job string, r health.Report, withLedge
 	if withLedger || r.TracksMissed() {
 		e.Ledger, ledgerErr = s.Ledger(ctx, job, r.TracksMissed())
 	}
-	r = e.AddTo(r)
+	in.Evidence = e
+	r = health.Assess(in)
 	if r.NeedsAttention() || len(r.Unfinished().Entries) > 0 {
 		e.Closures, closuresErr = s.Closures(ctx, job)
 	}
-	return e, cmp.Or(ledgerErr, closuresErr)
+	e.MissedUnread = cmp.Or(ledgerErr, closuresErr)
+	return e
 }

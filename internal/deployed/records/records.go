@@ -1,4 +1,4 @@
-// Package records stores the evidence about a job's unfinished work, and adds it to the job's report.
+// Package records stores the evidence about a job's unfinished work, and reads it for the job's report.
 //
 // Its items share the partition key of the job's history. They are separate from the items of package
 // history, because an observer of an earlier release erases what it does not know from those. Only the

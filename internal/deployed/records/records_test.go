@@ -81,11 +81,11 @@ func TestLedgerIsSharedWithEarlierReleases(t *testing.T) {
 	}
 	wantMissed := func(want int) {
 		t.Helper()
-		r := health.Assess(j, lock, w, time.Time{}, hour(9))
-		evidence, err := s.Read(t.Context(), "export", r)
-		must(t, err)
-		if got, _ := health.CountMissed(evidence.AddTo(r).Missed); got != want {
-			t.Errorf("got %d missed ticks, want %d: %+v", got, want, evidence.Ledger)
+		in := health.Input{Job: j, Lock: lock, Watched: w, Now: hour(9)}
+		in.Evidence = s.Read(t.Context(), in)
+		must(t, in.Evidence.MissedUnread)
+		if got, _ := health.CountMissed(health.Assess(in).Missed); got != want {
+			t.Errorf("got %d missed ticks, want %d: %+v", got, want, in.Evidence.Ledger)
 		}
 	}
 	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return released(2, 4, "") }))
@@ -112,9 +112,13 @@ func FuzzClosures(f *testing.F) {
 	f.Add("[")
 	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "cron(0 * * * ? *)"}, Function: "export" + trigger.LocalAlias})
 	lock := control.State{Exists: true, Tick: hour(0)}
-	open := health.Assess(j, lock, health.Watched(j, history.Watched{}, lock, hour(0)), time.Time{}, hour(9)).WithLedger(health.Ledger{})
+	assess := func(closures health.Closures) health.Report {
+		watched := health.Watched(j, history.Watched{}, lock, hour(0))
+		return health.Assess(health.Input{Job: j, Lock: lock, Watched: watched, Evidence: &health.StoredEvidence{Closures: closures}, Now: hour(9)})
+	}
+	open := assess(nil)
 	f.Fuzz(func(t *testing.T, record string) {
-		if closed := open.WithClosures(decodeClosures(record)); closed.Level() < open.Level() {
+		if closed := assess(decodeClosures(record)); closed.Level() < open.Level() {
 			t.Errorf("the closures make the job %s", closed.Level())
 		}
 	})

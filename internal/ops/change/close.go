@@ -23,17 +23,20 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if c.Records == nil {
 		return Changed{}, fmt.Errorf("cannot close %s: %s has no sort key", ticks, c.TableLabel())
 	}
-	r, err := c.Report(ctx, e.Job)
-	if err = cmp.Or(err, r.MissedUnread); err != nil {
+	in, err := c.HealthInput(ctx, e.Job)
+	if err != nil {
 		return Changed{}, err
 	}
-	if r.Closures == nil { // the report has none if nothing is listed
-		all, err := c.Closures(ctx, e.Job)
+	if err := in.Evidence.MissedUnread; err != nil {
+		return Changed{}, err
+	}
+	if in.Evidence.Closures == nil { // they are not read if nothing is listed
+		in.Evidence.Closures, err = c.Closures(ctx, e.Job)
 		if err != nil {
 			return Changed{}, err
 		}
-		r = r.WithClosures(all)
 	}
+	r := health.Assess(in)
 	if first.Equal(last) {
 		r = c.WithRunsOf(ctx, e.Job, r, first)
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/health"
@@ -206,7 +205,7 @@ func awaitUpstreamTick(ctx context.Context, c *operator.Client, r RunRequest, ti
 // given time. It returns nil if the lock cannot be read, because the run's result does not depend on it.
 func Notices(ctx context.Context, c *operator.Client, j health.Job, tick, since time.Time) (notices []health.Notice) {
 	s, _ := c.Look(ctx, j.Spec.Name)
-	for _, n := range health.Assess(j, s, history.Watched{}, time.Time{}, c.Now()).Unfinished().Notices() {
+	for _, n := range health.Assess(health.Input{Job: j, Lock: s, Now: c.Now()}).Unfinished().Notices() {
 		if n.Tick.Equal(tick) || n.At.After(since) {
 			notices = append(notices, n)
 		}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
@@ -43,7 +42,7 @@ func (f *Facts) hasHealth() bool { return f.Health.Lock.Job != "" }
 // lockOnlyReport assesses the job's health from the lock item alone, without the observer's record of the job, and
 // so without any closures.
 func lockOnlyReport(f *Facts) health.Report {
-	return health.Assess(f.Job, f.State, history.Watched{}, time.Time{}, f.Now)
+	return health.Assess(health.Input{Job: f.Job, Lock: f.State, Now: f.Now})
 }
 
 // leftWork diagnoses a tick that completed as a gap, because its handler did not call its loop. It returns nil

@@ -10,7 +10,6 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -28,18 +27,18 @@ type Example struct {
 	Job      catalog.Job
 	Lock     control.State
 	Watched  history.Watched
-	Evidence records.Evidence
+	Evidence health.StoredEvidence
 
 	Report health.Report // the job's state at Now
 	Entry  health.Entry
 }
 
-// Examples returns an example for each of [health.Kinds]. It ends the test if a kind has none.
+// Examples returns an example for each [health.Kind]. It ends the test if a kind has none.
 func Examples(t *testing.T) (all []Example) {
 	t.Helper()
-	for _, kind := range health.Kinds() {
+	for kind := range health.KindCount {
 		e := example(kind)
-		e.Report = e.Evidence.AddTo(health.Assess(e.Job, e.Lock, e.Watched, time.Time{}, Now))
+		e.Report = health.Assess(health.Input{Job: e.Job, Lock: e.Lock, Watched: e.Watched, Evidence: &e.Evidence, Now: Now})
 		entries := e.Report.Unfinished().Entries
 		if len(entries) != 1 || entries[0].Kind != kind {
 			t.Fatalf("package unfinished needs an example of the kind %d (%s): got the entries %+v", kind, kind, entries)

@@ -128,7 +128,7 @@ func (s *stack) check() {
 	j := overdue.NewJob(s.deployed().spec, 0, false)
 	described, err := catalog.FromEntry(j)
 	s.ok(err)
-	report := health.Assess(described, s.look(), history.Watched{Since: night.Add(-time.Hour)}, time.Time{}, time.Now())
+	report := health.Assess(health.Input{Job: described, Lock: s.look(), Watched: history.Watched{Since: night.Add(-time.Hour)}, Now: time.Now()})
 	if !report.Overdue.IsZero() {
 		s.update(func() { s.log.alarms = append(s.log.alarms, time.Now()) })
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/records"
 	"github.com/solotick/solotick/internal/toolkit/webui"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
@@ -18,7 +17,7 @@ type Monitoring struct {
 	Job       catalog.Job
 	Watched   history.Watched
 	Delivered time.Time
-	Evidence  records.Evidence
+	Evidence  health.StoredEvidence
 }
 
 // SetMonitoring records a job's monitoring state. It takes effect at the next [Board.SetLock].
@@ -37,8 +36,9 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 			spec.Schedule = ""
 		}
 	}
-	j.report = m.Evidence.AddTo(health.Assess(m.Job, s, m.Watched, m.Delivered, now))
-	r := j.report.WithUpstream(b.report, now)
+	j.report = health.Assess(health.Input{Job: m.Job, Lock: s, Watched: m.Watched, Delivered: m.Delivered, Evidence: &m.Evidence, Now: now})
+	pipeline := health.Pipeline{Lookup: b.report, Now: now}
+	r := pipeline.Complete(j.report)
 	j.Paused = nil
 	j.Chain = webui.ChainOf(r, now)
 	j.Waiting = ""
@@ -66,7 +66,7 @@ func (b *Board) report(name string) (health.Report, bool) {
 		return health.Report{}, false
 	}
 	if j.report.Lock.Job == "" { // its lock has not been read yet
-		return health.Assess(catalog.FromTable(name), control.State{}, history.Watched{}, time.Time{}, time.Now()), true
+		return health.Assess(health.Input{Job: catalog.FromTable(name), Now: time.Now()}), true
 	}
 	return j.report, !j.removed
 }

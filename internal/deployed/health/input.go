@@ -1,0 +1,35 @@
+package health
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Input is what [Assess] knows about a job. Job and Now are required.
+type Input struct {
+	Job  Job
+	Lock control.State
+	Now  time.Time
+
+	// Watched is zero if no observer has seen the job.
+	Watched history.Watched
+	// Delivered is the newest tick that the schedule delivered, or zero if it is unknown; see
+	// [Job.NeedsDelivered]. An unknown tick can delay an overdue report but cannot cause one.
+	Delivered time.Time
+	// Evidence is nil if the caller has not read it. The report then lists only the unfinished work
+	// that the lock item shows, and no missed ticks.
+	Evidence *StoredEvidence
+}
+
+// StoredEvidence is what the table holds about a job's unfinished work, apart from the lock item. Package
+// records reads it.
+type StoredEvidence struct {
+	Completions   []history.Entry // see [Report.CompletionQuery]
+	HistoryUnread error           // set if the query for Completions failed
+	LastDone      []history.Entry // see [Report.FreedQuery]
+	Ledger        Ledger
+	Closures      Closures
+	MissedUnread  error // set if Ledger or Closures could not be read
+}
