@@ -143,7 +143,7 @@ func (o Observation) cannotRun() bool { return o.Report.Problem() != "" }
 // problem.
 func (o Observation) Problem(offReported bool) (_ State, reason string) {
 	isOverdue := !o.Overdue.IsZero() // Overdue is the late tick
-	startedTickFails := o.Lock.Chain != nil && (isOverdue || o.Failure != "")
+	startedTickFails := health.LongTickUnfinished(o.Lock) && (isOverdue || o.Failure != "")
 	triggerOff := o.Trigger != ""
 	switch {
 	case triggerOff && (!offReported || !startedTickFails):

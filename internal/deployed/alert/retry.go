@@ -61,8 +61,7 @@ func (r Record) delay(o Observation, found State, now time.Time) (_ transition, 
 // incident. It is false for an unfinished tick and for a job that cannot run, because those problems are
 // current.
 func (r Record) failedBeforeClosure(o Observation, now time.Time) bool {
-	hasUnfinishedTick := o.Lock.Chain != nil
-	if hasUnfinishedTick || o.cannotRun() {
+	if health.LongTickUnfinished(o.Lock) || o.cannotRun() {
 		return false
 	}
 	failedAt, _ := o.Onset(now)

@@ -98,8 +98,7 @@ func assessLock(j Job, lock control.State, watched history.Watched, delivered, n
 	j.Deployed = Deployed(j, watched)
 	j, off, turnedOff := offState(j, lock, watched, now)
 	// Advance Since past the latest pause or schedule change, so that earlier ticks are not overdue.
-	monitored := watched.Rhythm != "" // an observer has stored the schedule's fingerprint
-	if monitored {
+	if Monitored(watched) {
 		watched = Watched(j, watched, lock, now) // the observer may not have seen the latest change yet
 	} else if pause := lock.Paused; pause != nil && pause.Until.After(watched.Since) {
 		watched.Since = pause.Until // without an observer, only the lock item shows when a pause ends
@@ -110,7 +109,7 @@ func assessLock(j Job, lock control.State, watched history.Watched, delivered, n
 		Done:        lock.Tick,
 		NextAttempt: NextAttempt(lock, now),
 		Since:       watched.Since,
-		Paused:      lock.Rests && lock.Paused != nil,
+		Paused:      PauseInEffect(lock) && lock.Paused != nil,
 		Disabled:    j.Disabled,
 		Off:         off,
 		turnedOff:   turnedOff,
@@ -143,14 +142,14 @@ func (r Report) withProblems() Report {
 	if !r.Disabled && j.Spec.After == "" {
 		r.Overdue, r.Undelivered = overdueBySchedule(j, r.Done, freedBy(lock), r.watched, r.delivered, r.at)
 	}
-	observerCannotStart := j.Spec.FinishWithin == 0 || lock.Rests || j.Problem != ""
-	alreadyQueued := !r.Undelivered.After(lock.Pending)
+	observerCannotStart := j.Spec.FinishWithin == 0 || PauseInEffect(lock) || j.Problem != ""
+	alreadyQueued := !r.Undelivered.After(LastQueued(lock))
 	if observerCannotStart || alreadyQueued {
 		r.Undelivered = time.Time{}
 	}
 	// A long job's unfinished tick overrides the result from the schedule. It is overdue only after its
 	// FinishWithin period, and even if the schedule is disabled.
-	if lock.Chain != nil {
+	if LongTickUnfinished(lock) {
 		r.Overdue = r.overdueByDeadline()
 	}
 	if !r.Overdue.IsZero() {
@@ -176,7 +175,7 @@ func (r Report) overdueByDeadline() time.Time {
 func (r Report) failureSkipped() bool {
 	lock, lastRun := r.Lock, r.Lock.Prev
 	skipped, found := skippedPeriod(lock)
-	idle := !lock.Held() && !lock.Rests && lock.Chain == nil && lastRun != nil
+	idle := !lock.Held() && !PauseInEffect(lock) && !LongTickUnfinished(lock) && lastRun != nil
 	if !found || !idle {
 		return false
 	}

@@ -22,9 +22,9 @@ const invalidPause = "its pause record is invalid"
 // attempts of its unfinished tick, and any other job by its latest run.
 func failure(j Job, lock control.State, now time.Time) string {
 	switch {
-	case lock.Rests: // runs are prevented although the job has no valid pause
+	case PauseInEffect(lock): // the pause record is invalid
 		return invalidPause
-	case lock.Chain != nil:
+	case LongTickUnfinished(lock):
 		if worst := Worst(lock, now); worst.Failing {
 			return worst.problem(now)
 		}
@@ -117,11 +117,11 @@ func overdueCause(r Report, now time.Time) string {
 	idleSinceDue := holder == phase.Free && last.Started.Before(r.Overdue)
 	diedBeforeDue := holder == phase.Dead && lock.Renewed.Before(r.Overdue)
 	switch {
-	case lock.Rests: // runs are prevented although the job has no valid pause
+	case PauseInEffect(lock): // the pause record is invalid
 		return invalidPause
 	case len(lock.Faults) > 0: // the lock item is invalid
 		return lock.Faults[0]
-	case lock.Chain != nil:
+	case LongTickUnfinished(lock):
 		return unfinishedCause(r, now)
 	case idleSinceDue, diedBeforeDue:
 		return "no run has started since it was due: the tick was never delivered, or the function cannot start or cannot acquire its lock"

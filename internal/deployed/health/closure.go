@@ -88,7 +88,7 @@ func (r Report) withClosures(all Closures) Report {
 	r.Closures = all
 	var lastApplied *Closure
 	// A closure cannot end a failure that comes from the settings, an unfinished tick or an invalid pause.
-	failsByRun := r.Failure != "" && r.job.Problem == "" && r.Lock.Chain == nil && !r.Lock.Rests
+	failsByRun := r.Failure != "" && r.job.Problem == "" && !LongTickUnfinished(r.Lock) && !PauseInEffect(r.Lock)
 	run := r.lastEndedRun()
 	if failsByRun && r.closable(run.Tick) {
 		c, found := all.Of(run.Tick)

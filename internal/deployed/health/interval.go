@@ -250,12 +250,12 @@ func pausedBetween(watched history.Watched, records Records, now time.Time) (fro
 		}
 	}
 	to = pauseEnd(watched)
-	if watched.Rests { // the job was paused at the last check
+	if lastSeenPaused(watched) {
 		to = now
 	}
 	if pause := records.Lock.Paused; pause != nil {
 		extendBackTo(pause.At)
-		if records.Lock.Rests {
+		if PauseInEffect(records.Lock) {
 			to = now
 		} else { // the pause has expired
 			to = latest(to, pause.Until)
@@ -288,7 +288,7 @@ func pausedBetween(watched history.Watched, records Records, now time.Time) (fro
 // paused, or has not been paused.
 func pauseEnd(watched history.Watched) time.Time {
 	wasPaused := watched.Since.After(watched.Changed) // a schedule change sets both times, and a pause sets only Since
-	if watched.Rests || !wasPaused {
+	if lastSeenPaused(watched) || !wasPaused {
 		return time.Time{}
 	}
 	return watched.Since

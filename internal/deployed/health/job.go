@@ -5,7 +5,6 @@ import (
 
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -27,8 +26,9 @@ func Watched(j Job, stored history.Watched, lock control.State, now time.Time) h
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	w := stored
 	entry := j.Entry()
+	changed := LastSeenFingerprint(w) != entry.Fingerprint() // the schedule is new, edited, disabled or enabled
 	// Tracking restarts if one enabled schedule replaces another, but not if a trigger is turned off or on.
-	rescheduled := w.Rhythm != entry.Fingerprint() && w.Rhythm != overdue.Disabled && !entry.Disabled
+	rescheduled := changed && !LastSeenDisabled(w) && !entry.Disabled
 	switch {
 	case !tracksMissed(j):
 		w.Tracked = time.Time{}
@@ -36,19 +36,19 @@ func Watched(j Job, stored history.Watched, lock control.State, now time.Time) h
 	case w.Tracked.IsZero() || rescheduled:
 		w.Tracked = now
 	}
-	if w.Rhythm != entry.Fingerprint() { // the schedule is new, edited, disabled or enabled
+	if changed {
 		w.Rhythm = entry.Fingerprint()
 		w.Changed = now
 		w.Since = now
-		w.Rests = lock.Rests
+		w.Rests = PauseInEffect(lock)
 	}
-	pauseExpired := lock.Paused != nil && !lock.Rests && lock.Paused.Until.After(w.Since)
+	pauseExpired := lock.Paused != nil && !PauseInEffect(lock) && lock.Paused.Until.After(w.Since)
 	if pauseExpired {
 		w.Rests = false
 		w.Since = lock.Paused.Until
 	}
-	if w.Rests != lock.Rests { // a pause has begun or ended
-		w.Rests = lock.Rests
+	if lastSeenPaused(w) != PauseInEffect(lock) { // a pause has begun or ended
+		w.Rests = PauseInEffect(lock)
 		w.Since = now
 	}
 	return w

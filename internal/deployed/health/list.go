@@ -110,7 +110,7 @@ func (r Report) Unfinished() List {
 // it but has none. Observers of earlier releases make no copies, so earlier entries may be lost. No copy is
 // expected if no observer monitors the job, or if the copy would have expired.
 func (r Report) lacksCopy(e Entry) bool {
-	if r.watched.Rhythm == "" { // no observer monitors the job
+	if !Monitored(r.watched) {
 		return false
 	}
 	switch e.Kind {
@@ -197,7 +197,7 @@ func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	switch {
 	case r.Waiting != nil, Continues(lock, r.at): // the tick proceeds without an operator
 		return Remedy{}
-	case lock.Chain != nil: // a long job has started the tick
+	case LongTickUnfinished(lock):
 		remedy.Action = ResumeTick
 	case tick.IsZero() || tick.After(lock.Tick): // the tick is not completed
 		remedy.Action = RunTick
@@ -208,7 +208,7 @@ func (r Report) unfinishedRemedy(tick time.Time) Remedy {
 	}
 	if r.Failure != "" {
 		remedy.Needs = []Prerequisite{FixCause}
-	} else if r.job.Adopted() && lock.Chain == nil {
+	} else if r.job.Adopted() && !LongTickUnfinished(lock) {
 		remedy.Needs = []Prerequisite{CheckLog}
 	}
 	return remedy

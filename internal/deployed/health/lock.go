@@ -107,7 +107,7 @@ func (u Unit) Stuck(now time.Time) bool {
 // units returns the unit of the job's own lock and the unit of each partition, with their phases and attempts.
 func units(lock control.State, now time.Time) (own Unit, partitions []Unit) {
 	chain := cmp.Or(lock.Chain, &control.Chain{})
-	tick := phase.Tick{Unfinished: lock.Chain != nil, Paused: lock.Rests, Stopped: chain.StoppedBy != "", Deadline: chain.Deadline}
+	tick := phase.Tick{Unfinished: LongTickUnfinished(lock), Paused: PauseInEffect(lock), Stopped: chain.StoppedBy != "", Deadline: chain.Deadline}
 	for _, p := range lock.Partitions {
 		completedButHeld := p.State.Held() && !p.State.Tick.Before(lock.CursorTick)
 		progress := phase.Lock{
@@ -223,7 +223,7 @@ func Phase(lock control.State, now time.Time) phase.Phase {
 // Continues reports whether a job has an unfinished tick that proceeds without a new request:
 // a run is in progress, or the observer will start one.
 func Continues(lock control.State, now time.Time) bool {
-	return lock.Chain != nil && (Phase(lock, now) == phase.Running || Resumes(lock, now))
+	return LongTickUnfinished(lock) && (Phase(lock, now) == phase.Running || Resumes(lock, now))
 }
 
 // Resumes reports whether the observer will invoke the job again, after any run in progress and any

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -17,7 +16,7 @@ func Deployed(j Job, watched history.Watched) time.Time { return latest(j.Deploy
 // Obstacle returns the recorded reason that the observer cannot invoke a job to continue its tick. It returns "" if
 // none is recorded, if the job has no unfinished tick, or if a run or deployment is newer than the record.
 func Obstacle(j Job, s control.State, watched history.Watched) string {
-	if s.Chain == nil {
+	if !LongTickUnfinished(s) {
 		return ""
 	}
 	outdated := latest(LastStart(s), j.Deployed).After(watched.ObstacleAt)
@@ -30,7 +29,7 @@ func Obstacle(j Job, s control.State, watched history.Watched) string {
 // withObstacle makes an obstacle the job's Failure, and the Cause of an overdue tick. It ignores the obstacle
 // of a job that is paused or has invalid settings, because such a job cannot run anyway.
 func (r Report) withObstacle(watched history.Watched) Report {
-	if r.job.Problem == "" && !r.Lock.Rests {
+	if r.job.Problem == "" && !PauseInEffect(r.Lock) {
 		r.Obstacle = Obstacle(r.job, r.Lock, watched)
 	}
 	r.Failure = cmp.Or(r.Obstacle, r.Failure)
@@ -44,7 +43,6 @@ func (r Report) withObstacle(watched history.Watched) Report {
 // It does not matter whether a deployment disabled the trigger, because discovery cannot tell. The result is false
 // for a trigger that was always disabled, and for a schedule that is outside its dates.
 func TurnedOff(j Job, watched history.Watched) bool {
-	wasOn := watched.Rhythm != "" && watched.Rhythm != overdue.Disabled
 	knownOff := watched.Trigger != "" // an earlier check has recorded the change
-	return j.Disabled && !j.OutsideDates && (wasOn || knownOff)
+	return j.Disabled && !j.OutsideDates && (lastSeenEnabled(watched) || knownOff)
 }

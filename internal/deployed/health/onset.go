@@ -14,7 +14,7 @@ import (
 // overdue without a failed run, both are 10:00. A long job's unfinished tick is returned even if nothing is wrong.
 func (r Report) Onset(now time.Time) (at, tick time.Time) {
 	lock := r.Lock
-	if lock.Chain == nil { // the evidence is the failed run or the overdue tick, whichever is later
+	if !LongTickUnfinished(lock) { // the evidence is the failed run or the overdue tick, whichever is later
 		if r.Failure != "" {
 			run := r.lastEndedRun()
 			at = run.Started

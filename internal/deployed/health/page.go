@@ -39,7 +39,7 @@ const (
 
 // Page returns when the job pages. It is zero for a paused job.
 func (r Report) Page() Page {
-	cannotRun := r.job.Problem != "" || r.Obstacle != "" || r.Lock.Rests
+	cannotRun := r.job.Problem != "" || r.Obstacle != "" || PauseInEffect(r.Lock)
 	switch {
 	case r.Paused:
 		return Page{}
@@ -58,7 +58,7 @@ func (r Report) Page() Page {
 }
 
 // Monitored reports whether an observer checks the job's schedule.
-func (r Report) Monitored() bool { return r.watched.Rhythm != "" }
+func (r Report) Monitored() bool { return Monitored(r.watched) }
 
 // EarlyPage says why AlertAfter makes a job page that is neither failing nor overdue yet. It returns "" for any
 // other job.
@@ -79,7 +79,7 @@ func (r Report) failureAges() bool {
 	if _, known := r.watch(); !known && r.job.Spec.After == "" {
 		return false
 	}
-	return r.Lock.Chain != nil || (!r.job.Tickless && r.lastEndedRun().Tick.After(r.Done))
+	return LongTickUnfinished(r.Lock) || (!r.job.Tickless && r.lastEndedRun().Tick.After(r.Done))
 }
 
 // pageByOwnTick returns the page of a job that waits only for the retries of its tick. The tick can be zero.
@@ -88,7 +88,7 @@ func (r Report) pageByOwnTick(tick time.Time) Page {
 	failed := r.Failure != "" && !retrying
 	page := Page{Tick: tick, Due: failed || !r.Overdue.IsZero()}
 	switch {
-	case r.Lock.Chain != nil:
+	case LongTickUnfinished(r.Lock):
 		page.Tick = r.Lock.Chain.Tick
 		page.Deadline = r.Lock.OverdueAt()
 	case !tick.IsZero():
@@ -213,7 +213,7 @@ func (r Report) firstUnclosed(watch overdue.Watch) time.Time {
 // even if it precedes a pause or a schedule edit.
 func (r Report) begunTick() time.Time {
 	switch {
-	case r.Lock.Chain != nil:
+	case LongTickUnfinished(r.Lock):
 		return firstAttempted(r.job, r.Lock)
 	case r.Failure != "":
 		return r.timetable().dueTimeOf(r.lastEndedRun().Tick).due

@@ -45,8 +45,7 @@ func MoveProgress(name string, renamed, old control.State, now time.Time) (text 
 		text += "it lacks " + oldProgress + ", so its first run can repeat earlier work."
 	}
 	// Halt the renamed job.
-	paused := renamed.Rests
-	if started && !paused {
+	if started && !PauseInEffect(renamed) {
 		addStep("Pause it:", "pause", "--reason", "rename")
 	}
 	switch {

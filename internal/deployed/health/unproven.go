@@ -36,7 +36,7 @@ func (r Report) withUnproven(now time.Time) Report {
 	}
 	undelivered := r.Undelivered
 	r.Undelivered = time.Time{}
-	if j.Problem != "" || lock.Rests || len(lock.Faults) > 0 { // these problems explain more
+	if j.Problem != "" || PauseInEffect(lock) || len(lock.Faults) > 0 { // these problems explain more
 		return r
 	}
 	noRun := "no run has acquired the lock since the function's last deployment"
@@ -45,7 +45,7 @@ func (r Report) withUnproven(now time.Time) Report {
 	}
 	const suspicion = "its code either takes no lock or fails at startup"
 	const remedy = ": check its log, and that its code calls solotick.Wrap or solotick.Start, or starts the wrapper"
-	failsInTick := lock.Chain != nil && r.Failure != ""
+	failsInTick := LongTickUnfinished(lock) && r.Failure != ""
 	switch {
 	case failsInTick && Failed(Worst(lock, now).State, now): // the earlier code failed
 		r.Failure += "; " + noRun + ", so the observer invokes it only once; if that starts no run, " + suspicion

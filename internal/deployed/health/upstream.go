@@ -62,7 +62,7 @@ func (p *Pipeline) Complete(r Report) Report {
 		}
 	}
 	tick, dueTimeKnown := r.nextTick(upstream, p.Now)
-	cannotStart := r.Paused || r.Disabled || r.Lock.Chain != nil
+	cannotStart := r.Paused || r.Disabled || LongTickUnfinished(r.Lock)
 	if r.Unread != nil || cannotStart || tick.IsZero() {
 		return r
 	}
@@ -173,7 +173,7 @@ func (r Report) startedUpstream(upstream []Report) (started time.Time) {
 		if up.Waiting != nil {
 			started = latest(started, up.Waiting.Tick)
 		}
-		started = latest(started, up.Lock.Pending, LastRun(up.Lock).Tick)
+		started = latest(started, LastQueued(up.Lock), LastRun(up.Lock).Tick)
 	}
 	hasOwnSchedule := r.job.Spec.Schedule != "" && r.times != nil
 	if hasOwnSchedule && !started.IsZero() {
@@ -195,7 +195,7 @@ func (r Report) completed(tick, now time.Time) bool {
 // onTime reports whether an upstream job has an unfinished tick that it can still complete in time. It is false
 // for an idle job, unless that job has After and is itself waiting to start a due tick.
 func (r Report) onTime() bool {
-	unfinished := r.Lock.Chain != nil || r.Phase == phase.Running || r.behind
+	unfinished := LongTickUnfinished(r.Lock) || r.Phase == phase.Running || r.behind
 	return unfinished && r.Overdue.IsZero() && !r.Paused && !r.Disabled
 }
 
@@ -214,7 +214,7 @@ func (r Report) activity() string {
 		return "is failing: " + r.Failure
 	case r.Phase == phase.Stopped:
 		return "was stopped by " + r.Lock.Chain.StoppedBy
-	case r.Lock.Chain != nil || r.Phase == phase.Running:
+	case LongTickUnfinished(r.Lock) || r.Phase == phase.Running:
 		return "is running"
 	case r.Disabled:
 		return "has a disabled schedule"

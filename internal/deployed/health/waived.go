@@ -25,7 +25,7 @@ func skippedPeriod(s control.State) (_ control.Gap, found bool) {
 // If the last run failed for a tick in the period, that tick is always included, with [CauseFailed].
 func (l *ledger) dueInGap(gap control.Gap, lock control.State, watched history.Watched) (ticks tickList) {
 	times, phaseKnown := l.timesInGap(gap, lock)
-	if phaseKnown && hasStart(gap.From) && times.fingerprint == watched.Rhythm {
+	if phaseKnown && hasStart(gap.From) && times.fingerprint == LastSeenFingerprint(watched) {
 		after := latest(gap.From.Add(times.earlyMargin()), trackedSince(watched))
 		ticks = times.between(after, gap.To)
 	}
@@ -61,7 +61,7 @@ func (l *ledger) timesInGap(gap control.Gap, lock control.State) (_ *timetable, 
 func (l *ledger) restoreSkipped(lock control.State, watched history.Watched, now time.Time) {
 	gap, found := gapOf(lock)
 	passed := found && gap.To.Before(lock.Tick)
-	if !passed || !hasStart(gap.From) || l.times.fingerprint != watched.Rhythm {
+	if !passed || !hasStart(gap.From) || l.times.fingerprint != LastSeenFingerprint(watched) {
 		return
 	}
 	rerunIndex := slices.IndexFunc(l.Completed, func(ms int64) bool { return inGap(gap, fromMilli(ms)) })

@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -107,7 +108,7 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 		after, lock := o.disappear(ctx, c, before)
 		// The removed job had no schedule, and its function still has a job, which must be a trigger's.
 		gotFirstTrigger := after.Job.Schedule == "" && polledFunctions[after.Name()]
-		if lock.Chain == nil && gotFirstTrigger {
+		if !health.LongTickUnfinished(lock) && gotFirstTrigger {
 			// The trigger's job replaces this record, so no alert is needed.
 			ch.storeOnly = append(ch.storeOnly, after)
 		} else {

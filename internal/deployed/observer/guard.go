@@ -58,7 +58,7 @@ func (last lastInvocation) usedTrial(j catalog.Job, lock control.State, tick tim
 	if otherTick || olderCode {
 		return false
 	}
-	if lock.Chain == nil { // no run has started a period
+	if !health.LongTickUnfinished(lock) { // no run has started a period
 		return true
 	}
 	periodStart := lock.Chain.Started // in the future during a wait

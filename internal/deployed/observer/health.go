@@ -60,7 +60,7 @@ func (l lostJob) health() (_ health.Level, reason string) {
 		return health.Unknown, l.err.Error()
 	case !l.Confirmed: // a deployment can remove a trigger briefly
 		return health.Unknown, l.Reason
-	case l.Lock.Rests:
+	case health.PauseInEffect(l.Lock):
 		return health.Paused, ""
 	case l.Closure != nil:
 		return health.Off, ""

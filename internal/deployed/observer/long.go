@@ -19,6 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
@@ -99,7 +100,7 @@ func (o *Observer) resume(ctx context.Context, c *check, p polledJob) error {
 // denial says why the observer is not allowed to continue a job's unfinished tick, or returns "". It
 // returns "" without a request if the job has no unfinished tick, is paused or is running.
 func (o *Observer) denial(ctx context.Context, c *check, p polledJob) string {
-	if p.Lock.Chain == nil || p.Paused || p.Phase == phase.Running {
+	if !health.LongTickUnfinished(p.Lock) || p.Paused || p.Phase == phase.Running {
 		return ""
 	}
 	jobs, _ := c.long() // resume reports the error

@@ -41,8 +41,7 @@ func withFindings(w history.Watched, j catalog.Job, lock control.State, reason s
 // report what the observer has found. Alerts do not depend on it, so an error is only logged.
 func (o *Observer) storeFindings(ctx context.Context, j catalog.Job, lock control.State, reason string) {
 	_, err := o.History.UpdateWatched(ctx, j.Spec.Name, func(w history.Watched) history.Watched {
-		notMonitored := w.Rhythm == ""
-		if notMonitored { // store nothing, because only a full check starts monitoring
+		if !health.Monitored(w) { // store nothing, because only a full check starts monitoring
 			return w
 		}
 		return withFindings(w, j, lock, reason)

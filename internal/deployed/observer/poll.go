@@ -220,7 +220,7 @@ func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) (*check
 		return p
 	})
 	// Keep the jobs that have an unfinished tick or could not be read.
-	c.polled = slices.DeleteFunc(polled, func(p polledJob) bool { return p.Lock.Chain == nil && p.err == nil })
+	c.polled = slices.DeleteFunc(polled, func(p polledJob) bool { return !health.LongTickUnfinished(p.Lock) && p.err == nil })
 	if len(c.polled) > 0 {
 		var loadErr error
 		c.known, loadErr = o.Alerts.Load(ctx)
@@ -267,8 +267,7 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		p.err = err
 		return p
 	}
-	hasUnfinishedTick := lock.Chain != nil
-	if !c.full && !hasUnfinishedTick {
+	if !c.full && !health.LongTickUnfinished(lock) {
 		return p
 	}
 	p.Lock = lock
@@ -280,8 +279,7 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	j.Disabled = j.Disabled || p.err != nil // without the monitoring state, no tick counts as missed
 	var delivered time.Time
 	triggerOn := watched.Trigger == ""
-	paused := lock.Rests
-	expectsTicks := !j.Disabled && !paused && triggerOn
+	expectsTicks := !j.Disabled && !health.PauseInEffect(lock) && triggerOn
 	if c.full && expectsTicks && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}

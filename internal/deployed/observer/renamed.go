@@ -83,7 +83,7 @@ func (o *Observer) abandonedWork(ctx context.Context, old catalog.Job, lock cont
 
 // unfinishedTick returns a clause about the unfinished tick of a job without a trigger, or "".
 func unfinishedTick(lock control.State) string {
-	if lock.Chain == nil {
+	if !health.LongTickUnfinished(lock) {
 		return ""
 	}
 	return "; tick " + lock.Chain.Tick.UTC().Format(time.RFC3339) + " is unfinished, and continues only if you restore the trigger and its input, or copy the progress"
@@ -117,8 +117,7 @@ func (c *check) successor(gone alert.Record) (polledJob, bool) {
 // finds the old progress. An error is only logged.
 func (o *Observer) noteReplaced(ctx context.Context, lock, oldLock string) {
 	_, err := o.History.UpdateWatched(ctx, lock, func(w history.Watched) history.Watched {
-		monitored := w.Rhythm != "" // false for a job without a schedule
-		if monitored {
+		if health.Monitored(w) { // false for a job without a schedule
 			w.Replaces = oldLock
 		}
 		return w

@@ -162,8 +162,7 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 	return o.History.UpdateWatched(ctx, name, func(stored history.Watched) history.Watched {
 		// The trigger went off just now, unless an earlier check has recorded that.
 		offSince := p.at
-		alreadyOff := stored.Rhythm == overdue.Disabled
-		if alreadyOff {
+		if health.LastSeenDisabled(stored) {
 			offSince = stored.Changed
 		}
 		p.Closure = closureIfNew(closure, c.known[name], offSince)

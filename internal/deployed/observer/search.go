@@ -15,6 +15,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -72,7 +73,7 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 	}
 	// An unreadable lock counts as having no unfinished tick. The next poll reports it, and continues its job.
 	lock, _ := control.New(d.app.Locks).Look(ctx, name)
-	if lock.Chain == nil {
+	if !health.LongTickUnfinished(lock) {
 		return catalog.Job{}, false, nil
 	}
 	stored, err := d.load(ctx) // another instance may have found the job

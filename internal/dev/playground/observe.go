@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
 	"github.com/solotick/solotick/internal/dev/endpoint"
@@ -259,7 +260,7 @@ func (p *Playground) showMonitoring(ctx context.Context, jobs []catalog.Job) {
 func (p *Playground) restartMonitoring(ctx context.Context) {
 	for _, j := range p.jobs().current {
 		saved, err := p.history.Watched(ctx, j.Spec.Name)
-		if err == nil && saved.Rhythm != "" {
+		if err == nil && health.Monitored(saved) {
 			err = p.history.Watch(ctx, j.Spec.Name, history.Watched{Rhythm: overdue.Disabled})
 		}
 		p.reportObserver(ctx, err)

@@ -25,7 +25,7 @@ func CloseIncident(ctx context.Context, c *operator.Client, e Edit) (Changed, er
 	switch {
 	case c.Records == nil, triggerOn:
 		return Changed{}, fmt.Errorf("cannot close the incident of %s: %w", name, ErrTriggerOn)
-	case r.Lock.Chain != nil && j.Lost == "":
+	case health.LongTickUnfinished(r.Lock) && j.Lost == "":
 		return Changed{}, fmt.Errorf("cannot close the incident of %s: its unfinished tick continues while the trigger is off, so let it finish or use --skip first", name)
 	}
 	effect := fmt.Sprintf("The observer will close the incident of %s within ten minutes, and will expect no ticks until its trigger returns", name)

@@ -87,7 +87,7 @@ func conclude(ctx context.Context, c *operator.Client, r RunRequest, s control.S
 	f.State = s
 	f.Now = c.Now()
 	f.Tick = ran.Tick
-	if s.Tick.Before(ran.Tick) && s.Chain != nil {
+	if s.Tick.Before(ran.Tick) && health.LongTickUnfinished(s) {
 		// Explain the unfinished tick, which may be an earlier tick that blocks the requested one.
 		f.Tick = s.Chain.Tick
 	}

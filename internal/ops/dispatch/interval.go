@@ -151,10 +151,10 @@ func skipBefore(ctx context.Context, c *operator.Client, r RunRequest, first tim
 		return nil
 	}
 	s, err := c.Look(ctx, r.Job.Spec.Name)
-	if err != nil || !s.Tick.IsZero() || s.Rests || len(s.Faults) > 0 {
+	if err != nil || !s.Tick.IsZero() || health.PauseInEffect(s) || len(s.Faults) > 0 {
 		return err
 	}
-	if s.Cursor != "" || s.Chain != nil {
+	if s.Cursor != "" || health.LongTickUnfinished(s) {
 		err = errors.New("the job has already started its first tick")
 	} else {
 		_, err = c.Controls.Skip(ctx, s, previous) // the write fails if a run has started since Look

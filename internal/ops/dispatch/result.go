@@ -203,7 +203,7 @@ func (r Ran) overtaken(before, after control.State) bool {
 		return after.Tick.After(r.Tick) && notSkipped
 	}
 	declined := []singleton.Outcome{singleton.Skipped, singleton.Queued, singleton.Duplicate, singleton.Superseded}
-	raced := after.Held() || after.Token != before.Token || after.Chain != nil
+	raced := after.Held() || after.Token != before.Token || health.LongTickUnfinished(after)
 	lostRace := raced && slices.Contains(declined, singleton.Outcome(r.Outcome))
 	partitionsOpened := len(after.Partitions) > 0 && len(before.Partitions) == 0
 	return lostRace || partitionsOpened

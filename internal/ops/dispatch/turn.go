@@ -41,7 +41,7 @@ func (b *Backfill) awaitTurn(ctx context.Context, tick time.Time) (control.State
 		if due.IsZero() && endangersTicks(b.Job, took) {
 			due, limit = tickAtRisk(b.Job, b.dueTimes(ctx, s), s.Tick, b.client.Now(), took)
 		}
-		expected := due.After(s.Tick) && b.client.Now().Before(limit) && !s.Rests
+		expected := due.After(s.Tick) && b.client.Now().Before(limit) && !health.PauseInEffect(s)
 		if !expected && !b.mustWait(s, tick) {
 			return s, nil
 		}
@@ -51,7 +51,7 @@ func (b *Backfill) awaitTurn(ctx context.Context, tick time.Time) (control.State
 		} else if len(s.Waiters) > 0 {
 			text = fmt.Sprintf("Waiting for tick %s, which runs first.", show.Moment(s.Waiters[0], operator.Zone(b.Job)))
 		}
-		if s.Chain != nil {
+		if health.LongTickUnfinished(s) {
 			text = fmt.Sprintf("Waiting for tick %s: %s.", show.Moment(s.Chain.Tick, operator.Zone(b.Job)), show.Progress(s, b.client.Now()))
 		}
 		if text != reported {
@@ -67,7 +67,7 @@ func (b *Backfill) awaitTurn(ctx context.Context, tick time.Time) (control.State
 // mustWait reports whether another run has the lock or comes first.
 func (b *Backfill) mustWait(s control.State, tick time.Time) bool {
 	now := b.client.Now()
-	if len(s.Waiters) > 0 && !s.Rests { // a forced run does not take its place in that queue
+	if len(s.Waiters) > 0 && !health.PauseInEffect(s) { // a forced run does not take its place in that queue
 		return true
 	}
 	p := health.Phase(s, now)
@@ -75,7 +75,7 @@ func (b *Backfill) mustWait(s control.State, tick time.Time) bool {
 		// A tick that awaits a retry blocks a rerun only if it has partitions, or if both share a cursor.
 		return mustForce(s, tick) && (len(s.Partitions) > 0 || b.old)
 	}
-	return !s.Rests && (p == phase.Running || worthWaiting(s, now))
+	return !health.PauseInEffect(s) && (p == phase.Running || worthWaiting(s, now))
 }
 
 // lastDuration returns how long the job's last run took, or 0 if that is unknown. It is at most the timeout, because

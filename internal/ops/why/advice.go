@@ -74,8 +74,7 @@ func closeCompletedTick(f *Facts, s story) []Step {
 // can still record the completion.
 func completedOnlyInHistory(f *Facts) bool {
 	_, inHistory := f.completedRun()
-	longTickUnfinished := f.State.Chain != nil
-	if !inHistory || f.holderAlive() || longTickUnfinished {
+	if !inHistory || f.holderAlive() || health.LongTickUnfinished(f.State) {
 		return false
 	}
 	return f.afterCompletedTick() && health.LastRun(f.State).Tick.Equal(f.Tick)

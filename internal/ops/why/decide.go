@@ -89,7 +89,7 @@ func Decide(facts Facts) Diagnosis {
 		d.Cursor = state.Cursor
 		d.CursorTick = state.CursorTick
 	}
-	if state.Chain != nil {
+	if health.LongTickUnfinished(state) {
 		d.Chain = state.Chain
 		d.Partitions = state.Partitions
 	}
@@ -162,7 +162,7 @@ func obstacle(f *Facts, tick *finding) *finding {
 		return nil
 	case f.Latest && f.Problem != "": // the job's settings or lock item are invalid
 		found.text = fmt.Sprintf("%s cannot run: %s.", f.Spec.Name, f.Problem)
-	case tickUncompleted && f.State.Chain != nil && len(f.NotContinued) > 0: // the observer cannot continue the long job
+	case tickUncompleted && health.LongTickUnfinished(f.State) && len(f.NotContinued) > 0: // the observer cannot continue the long job
 		found.text = fmt.Sprintf("%s is unfinished and cannot continue: %s.", f.jobAndTick(), f.NotContinued[0])
 		found.says = notContinued
 	case tickUncompleted && f.Health.Obstacle != "": // the observer cannot invoke the job
@@ -224,7 +224,7 @@ func failingWhileRunning(f *Facts, tick *finding) *finding {
 // runsAfterFailure reports whether the operator asked about the present, and a failing job is running again. It is
 // false for a long job's tick, whose finding describes its attempts.
 func (f *Facts) runsAfterFailure() bool {
-	return f.Latest && f.Health.Failure != "" && f.holderAlive() && f.State.Prev != nil && f.State.Chain == nil
+	return f.Latest && f.Health.Failure != "" && f.holderAlive() && f.State.Prev != nil && !health.LongTickUnfinished(f.State)
 }
 
 // outageCause returns a sentence, with a leading space, that names an outage of the lock table as the cause.

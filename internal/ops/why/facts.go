@@ -67,7 +67,7 @@ func (f *Facts) BetterTick(diagnosis Diagnosis) time.Time {
 	if !f.Latest {
 		return time.Time{}
 	}
-	if lock.Chain != nil && !lock.Chain.Tick.Equal(f.Tick) {
+	if health.LongTickUnfinished(lock) && !lock.Chain.Tick.Equal(f.Tick) {
 		return lock.Chain.Tick
 	}
 	last := cmp.Or(lock.Run, lock.Prev) // the current run, or else the previous run
@@ -159,9 +159,6 @@ func (f *Facts) discovered() bool { return f.Found != nil }
 // mayBeRenamed reports whether the job may have had another lock under an earlier name.
 func (f *Facts) mayBeRenamed() bool { return f.Replaced != nil }
 
-// jobPaused reports whether a pause is in effect. State.Paused is then nil if the pause record is invalid.
-func (f *Facts) jobPaused() bool { return f.State.Rests }
-
 // holderAlive reports whether a run holds the lock and shows no sign of having died.
 func (f *Facts) holderAlive() bool { return f.State.Held() && !f.holderDied() }
 
@@ -175,12 +172,11 @@ func (f *Facts) holderDied() bool {
 }
 
 // awaitsTakeover reports whether a dead holder blocks a job that is not paused.
-func (f *Facts) awaitsTakeover() bool { return !f.jobPaused() && f.holderDied() }
+func (f *Facts) awaitsTakeover() bool { return !health.PauseInEffect(f.State) && f.holderDied() }
 
 // unrecorded reports whether the tick has left no trace: it has no run and no dead letter, and is not queued.
 func (f *Facts) unrecorded() bool {
-	isQueued := f.State.Pending.Equal(f.Tick)
-	return len(f.Runs) == 0 && f.Letter == nil && !isQueued
+	return len(f.Runs) == 0 && f.Letter == nil && !health.LastQueued(f.State).Equal(f.Tick)
 }
 
 // predatesAdoption reports whether the tick may have run before the function became a job: it was due, it has

@@ -99,9 +99,8 @@ func deadHolderStep(f *Facts) Step {
 func queued(f *Facts) *finding {
 	lock := f.State
 	alreadyStarted := !lock.Held() && lock.CursorTick.Equal(f.Tick)
-	// Pending is the queued tick. It is outdated unless it is after the last completed tick.
-	isQueued := lock.Pending.After(lock.Tick) && lock.Pending.Equal(f.Tick)
-	if !isQueued || alreadyStarted {
+	queued := health.QueuedTick(lock)
+	if queued.IsZero() || !queued.Equal(f.Tick) || alreadyStarted {
 		return nil
 	}
 	if !lock.Held() {
@@ -136,7 +135,7 @@ func broken(f *Facts) *finding {
 func paused(f *Facts) *finding {
 	pause := f.State.Paused
 	dueBeforePause := pause != nil && !f.Tick.IsZero() && pause.At.After(f.Tick)
-	if !f.jobPaused() || dueBeforePause {
+	if !health.PauseInEffect(f.State) || dueBeforePause {
 		return nil
 	}
 	because := "its pause record is invalid"
@@ -171,7 +170,7 @@ func resumeStep(f *Facts) Step {
 // the missed intervals". The since argument is the time from which the next run will process work, or zero if
 // the CatchUp limit cuts off no work. A job without a completed tick ignores it.
 func NextCovers(lock control.State, since time.Time, zone *time.Location) string {
-	if lock.Chain != nil {
+	if health.LongTickUnfinished(lock) {
 		return "its unfinished tick will continue"
 	}
 	if since.IsZero() || lock.Tick.IsZero() {

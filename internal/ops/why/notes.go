@@ -26,7 +26,7 @@ func allNotes(f *Facts, s story, steps []Step) []string {
 // progressNote describes the progress of a long job's unfinished tick, or returns nil if there is none.
 func progressNote(f *Facts) []string {
 	lock := f.State
-	if lock.Chain == nil {
+	if !health.LongTickUnfinished(lock) {
 		return nil
 	}
 	return []string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(lock.Chain.Tick), show.Chain(lock, f.Now))}
@@ -148,7 +148,7 @@ func disabledNote(f *Facts, reason Reason) []string {
 func pauseNote(f *Facts, reason Reason) []string {
 	pause := f.State.Paused
 	switch {
-	case !f.jobPaused(), reason == Paused:
+	case !health.PauseInEffect(f.State), reason == Paused:
 		return nil
 	case pause == nil:
 		return []string{"The job cannot run because its pause record is invalid."}
@@ -182,7 +182,7 @@ func holderNote(f *Facts, reason Reason) []string {
 func healthNotes(f *Facts, s story) (notes []string) {
 	report := f.Health
 	reason := s.lead.reason
-	longTickFails := report.Failure != "" && f.State.Chain != nil // runNotes describes any other failure
+	longTickFails := report.Failure != "" && health.LongTickUnfinished(f.State) // runNotes describes any other failure
 	if longTickFails && !s.says(jobFailing) {
 		notes = append(notes, "The job is failing: "+report.Failure+".")
 	}

@@ -51,6 +51,6 @@ func (f *Facts) lateOrFailing() bool {
 		return true
 	default:
 	}
-	proceeds := f.State.Held() || f.State.Chain != nil || report.Waiting != nil
+	proceeds := f.State.Held() || health.LongTickUnfinished(f.State) || report.Waiting != nil
 	return !proceeds && report.AwaitsTick(f.Now.Add(-f.Window-time.Minute))
 }

@@ -95,7 +95,7 @@ func recordedRun(f *Facts) *finding {
 			return interrupted(f, run, verb)
 		}
 		next := f.runTick().introduce(catchUpAdvice(f))
-		if run.Outcome == string(singleton.Paused) && f.jobPaused() {
+		if run.Outcome == string(singleton.Paused) && health.PauseInEffect(f.State) {
 			next = resumeStep(f)
 		}
 		return &finding{reason: reasonOf(f, run), text: fmt.Sprintf("%s %s because %s.", f.jobAndTick(), verb, because), next: next}

@@ -45,7 +45,7 @@ func withPrerequisites(f *Facts, steps []Step) []Step {
 		return steps
 	}
 	var prerequisites []Step
-	if f.jobPaused() {
+	if health.PauseInEffect(f.State) {
 		end := resumeStep(f)
 		prerequisites = append(prerequisites, end.Command.introduce("No run starts while the job is paused. "+end.Text))
 	}
@@ -199,7 +199,7 @@ func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 		return f.State.Prev.LogStream, f.State.Prev.Started
 	}
 	lock := health.Worst(f.State, f.Now).State // the job's own lock, unless partitions are unfinished
-	tickInProgress := f.State.Chain != nil && f.afterCompletedTick()
+	tickInProgress := health.LongTickUnfinished(f.State) && f.afterCompletedTick()
 	asksAboutPresent := f.Latest || tickInProgress
 	failedLater := !lock.Held() && lastFailureText(f, reason) != "" // as in a failed rerun of a completed tick
 	failed := health.Failed(lock, f.Now) || f.holderDied() || failedLater

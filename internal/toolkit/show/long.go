@@ -21,9 +21,9 @@ func Invocations(n int) string {
 }
 
 // Progress summarizes the invocations, partitions and waits of an unfinished tick. The text has no
-// relative times, so it changes only if the state does. It is empty if s.Chain is nil.
+// relative times, so it changes only if the state does. It is empty without an unfinished tick.
 func Progress(s control.State, now time.Time) string {
-	if s.Chain == nil {
+	if !health.LongTickUnfinished(s) {
 		return ""
 	}
 	text := Invocations(s.Chain.Invocations)

@@ -30,7 +30,7 @@ func (b *Board) assess(j *Job, s control.State, now time.Time) {
 	m := *cmp.Or(j.monitoring, &Monitoring{Job: catalog.FromManifest(manifest.Job{Spec: j.spec, Disabled: j.InactiveReason != ""})})
 	// Local ticks do not fire while the playground is closed, so none is late until the observer has
 	// recorded when this session started.
-	if spec := &m.Job.Spec; m.Watched.Rhythm == "" {
+	if spec := &m.Job.Spec; !health.Monitored(m.Watched) {
 		spec.ExpectedInterval = 0
 		if spec.After == "" {
 			spec.Schedule = ""

@@ -1,0 +1,47 @@
+package health
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// This file gives plain names to released fields of [control.State] and [history.Watched]. Read those fields
+// through these functions.
+
+// PauseInEffect reports whether a pause prevents the job's runs. The lock's Paused field does not say so: it can
+// hold an expired pause, and it is nil for an invalid pause record, which also prevents runs.
+func PauseInEffect(lock control.State) bool { return lock.Rests }
+
+// LongTickUnfinished reports whether a long job has an unfinished tick. The lock's Chain field is then not nil,
+// and describes that tick.
+func LongTickUnfinished(lock control.State) bool { return lock.Chain != nil }
+
+// LastQueued returns the newest tick that was queued on the lock item, or zero. The tick may have completed since.
+func LastQueued(lock control.State) time.Time { return lock.Pending }
+
+// QueuedTick is like [LastQueued], but returns zero once that tick or a later one has completed.
+func QueuedTick(lock control.State) time.Time {
+	if !lock.Pending.After(lock.Tick) {
+		return time.Time{}
+	}
+	return lock.Pending
+}
+
+// LastSeenFingerprint returns the [overdue.Job.Fingerprint] of the job's schedule at the observer's last check.
+// It is empty if the job is not [Monitored].
+func LastSeenFingerprint(w history.Watched) string { return w.Rhythm }
+
+// Monitored reports whether an observer has seen the job's schedule, enabled or not.
+func Monitored(w history.Watched) bool { return w.Rhythm != "" }
+
+// LastSeenDisabled reports whether the job's schedule was disabled at the observer's last check.
+func LastSeenDisabled(w history.Watched) bool { return w.Rhythm == overdue.Disabled }
+
+// lastSeenEnabled reports whether the job's schedule was enabled at the observer's last check.
+func lastSeenEnabled(w history.Watched) bool { return Monitored(w) && !LastSeenDisabled(w) }
+
+// lastSeenPaused reports whether the job was paused at the observer's last check.
+func lastSeenPaused(w history.Watched) bool { return w.Rests }
