@@ -48,7 +48,7 @@ func forgetLedger(s *simulation.Installation) {
 	name := jobs[0].Spec.Name
 	stored, err := client.Records.Ledger(s.Context(), name, true)
 	s.Must(err)
-	s.Must(client.Records.UpdateLedger(s.Context(), name, stored, func(health.Ledger) health.Ledger { return health.Ledger{} }))
+	s.Must(client.Records.UpdateLedger(s.Context(), name, stored, func(health.EncodedLedger) health.EncodedLedger { return health.EncodedLedger{} }))
 }
 
 func TestRerunOfOneSkippedTickDoesNotHideOthers(t *testing.T) {

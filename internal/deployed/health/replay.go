@@ -28,7 +28,7 @@ func (r Report) ReplayQueries() []history.Query {
 
 // Replayed returns the ledger with the ticks that a trigger delivered before the schedule's change was seen,
 // and that a later completion left behind. The entries are the results of [Report.ReplayQueries].
-func (r Report) Replayed(stored Ledger, entries []history.Entry) Ledger {
+func (r Report) Replayed(stored EncodedLedger, entries []history.Entry) EncodedLedger {
 	changed := toMilli(r.watched.Changed)
 	if r.ledger.Replayed == changed {
 		return stored

@@ -19,7 +19,7 @@ var editedToRate = history.Watched{Rhythm: "rate(20 minutes) ", Changed: minuteA
 
 // ticksAfterEdit completes the first tick of the new schedule, and returns the missed ticks. The failed
 // ticks are in ascending order.
-func ticksAfterEdit(stored Ledger, failed ...time.Time) tickList {
+func ticksAfterEdit(stored EncodedLedger, failed ...time.Time) tickList {
 	var entries []history.Entry
 	for _, tick := range slices.Backward(failed) {
 		entries = append(entries, history.Entry{Detail: events.RunEnded{Header: events.Header{Tick: tick}, Outcome: "failed", TickSource: events.KindRule}})
@@ -34,7 +34,7 @@ func TestScheduleEditKeepsEveryFailedTick(t *testing.T) {
 	for n := 19; n <= 24; n++ {
 		failed = append(failed, minuteAt(n).Add(31*time.Second))
 	}
-	got := ticksAfterEdit(Ledger{}, failed...)
+	got := ticksAfterEdit(EncodedLedger{}, failed...)
 	if !slices.EqualFunc(got, failed, func(m missedTick, tick time.Time) bool { return m.due.Equal(tick) }) {
 		t.Errorf("got %v, want all %d failed ticks", got.ranges(), len(failed))
 	}
@@ -58,7 +58,7 @@ func TestFailedRunBeforeScheduleEditIncludesOnlyItsTick(t *testing.T) {
 	tick := minuteAt(23)
 	lock := control.State{Tick: minuteAt(22), Prev: &control.Record{Tick: tick, Started: tick, Ended: tick, Outcome: "failed"}}
 	report := Assess(Input{Job: j, Lock: lock, Watched: editedToRate, Evidence: &StoredEvidence{}, Now: minuteAt(35)})
-	afterCheck := report.Checked(Ledger{}, nil) // the run's events are lost
+	afterCheck := report.Checked(EncodedLedger{}, nil) // the run's events are lost
 	for source, ranges := range map[string][]MissedTicks{
 		"lock item": report.missedRanges,
 		"ledger":    readLedger(afterCheck, report.watched, false, report.at).ticks.ranges(),
@@ -104,7 +104,7 @@ func TestEveryMinuteEditKeepsFailedTicks(t *testing.T) {
 		e, _ := EvidenceOf(completion)
 		now := minuteAt(41)
 		for _, order := range []string{"oldest first", "newest first"} {
-			got := readLedger(e.Apply(Ledger{}, watched, Records{History: entries}, now), watched, true, now).ticks
+			got := readLedger(e.Apply(EncodedLedger{}, watched, Records{History: entries}, now), watched, true, now).ticks
 			if !slices.EqualFunc(got, want, func(m missedTick, tick time.Time) bool { return m.due.Equal(tick) && m.cause == CauseFailed }) {
 				t.Errorf("%s, %s: got %v, want the failed ticks of minutes %v", name, order, got.ranges(), c.failed)
 			}

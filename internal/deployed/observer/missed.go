@@ -51,7 +51,7 @@ func (o *Observer) recordEvidence(ctx context.Context, event events.Detail) erro
 	if err != nil {
 		return err
 	}
-	return o.Records.UpdateLedger(ctx, evidence.Job, stored, func(l health.Ledger) health.Ledger { return evidence.Apply(l, watched, found, now) })
+	return o.Records.UpdateLedger(ctx, evidence.Job, stored, func(l health.EncodedLedger) health.EncodedLedger { return evidence.Apply(l, watched, found, now) })
 }
 
 // readHistory returns the results of all queries, in order and with any duplicates. Only a failed request is an
@@ -136,7 +136,7 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 
 // recordCheck updates the job's ledger after a full check. It adds the newly missed ticks, and reads the
 // history for their causes. After a schedule edit, it also adds the ticks that failed before a check saw the edit.
-func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.Ledger) error {
+func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.EncodedLedger) error {
 	name := p.job.Spec.Name
 	entries, err := o.readHistory(ctx, name, p.CheckQueries())
 	if err != nil {
@@ -146,7 +146,7 @@ func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.L
 	if err != nil {
 		return err
 	}
-	return o.Records.UpdateLedger(ctx, name, stored, func(l health.Ledger) health.Ledger {
+	return o.Records.UpdateLedger(ctx, name, stored, func(l health.EncodedLedger) health.EncodedLedger {
 		l = p.Checked(l, entries)
 		return p.Replayed(l, beforeEdit)
 	})

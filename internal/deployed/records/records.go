@@ -78,7 +78,7 @@ func New(client *dynamodb.Client, table history.Config) (*Store, error) {
 
 // Ledger returns a job's ledger. It reads Released, the record that earlier releases know, only if the
 // job tracks missed ticks.
-func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l health.Ledger, err error) {
+func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l health.EncodedLedger, err error) {
 	if tracksMissed {
 		l.Released, err = s.history.Missed(ctx, job)
 		if err != nil {
@@ -91,8 +91,8 @@ func (s *Store) Ledger(ctx context.Context, job string, tracksMissed bool) (l he
 
 // UpdateLedger replaces a ledger that the caller has read with the result of change. It calls change
 // again if another writer was faster, and writes nothing if the ledger stays the same.
-func (s *Store) UpdateLedger(ctx context.Context, job string, old health.Ledger, change func(health.Ledger) health.Ledger) error {
-	var next health.Ledger
+func (s *Store) UpdateLedger(ctx context.Context, job string, old health.EncodedLedger, change func(health.EncodedLedger) health.EncodedLedger) error {
+	var next health.EncodedLedger
 	err := conditional.Retry(maxAttempts, func(previous *conditional.ConflictError) error {
 		if previous != nil {
 			record, err := s.get(ctx, job, ledgerSort)

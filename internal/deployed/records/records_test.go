@@ -94,7 +94,7 @@ func TestLedgerIsSharedWithEarlierReleases(t *testing.T) {
 	rerun, _ := health.EvidenceOf(events.RunEnded{Header: events.Header{Job: "export", Tick: hour(2)}, Forced: true, Marked: true})
 	stored, err := s.Ledger(t.Context(), "export", true)
 	must(t, err)
-	must(t, s.UpdateLedger(t.Context(), "export", stored, func(l health.Ledger) health.Ledger { return rerun.Apply(l, w, health.Records{}, hour(9)) }))
+	must(t, s.UpdateLedger(t.Context(), "export", stored, func(l health.EncodedLedger) health.EncodedLedger { return rerun.Apply(l, w, health.Records{}, hour(9)) }))
 	want := released(3, 4, fmt.Sprintf(`,"completed":[%d]`, hour(2).UnixMilli()))
 	if got, err := s.history.Missed(t.Context(), "export"); got != want || err != nil {
 		t.Errorf("earlier releases read %s (%v), want %s", got, err, want)

@@ -27,7 +27,7 @@ func TestUIShowsMissedTick(t *testing.T) {
 	e, _ := health.EvidenceOf(events.RunEnded{
 		Header: events.Header{Job: spec.Name, Tick: missed.Add(time.Hour)}, Since: missed.Add(-time.Hour), Outcome: "completed", TickSource: events.KindSchedule,
 	})
-	if err := p.records.UpdateLedger(ctx, spec.Name, health.Ledger{}, func(l health.Ledger) health.Ledger { return e.Apply(l, w, health.Records{}, now) }); err != nil {
+	if err := p.records.UpdateLedger(ctx, spec.Name, health.EncodedLedger{}, func(l health.EncodedLedger) health.EncodedLedger { return e.Apply(l, w, health.Records{}, now) }); err != nil {
 		t.Fatal(err)
 	}
 	w.Since = now // so that the job is not also overdue

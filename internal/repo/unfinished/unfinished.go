@@ -77,7 +77,7 @@ func example(kind health.Kind) Example {
 		completion, _ := health.EvidenceOf(events.RunEnded{
 			Header: events.Header{Job: "report", Tick: after}, Since: before, Marked: true, TickSource: events.KindSchedule,
 		})
-		e.Evidence.Ledger = completion.Apply(health.Ledger{}, e.Watched, health.Records{Lock: e.Lock}, after)
+		e.Evidence.Ledger = completion.Apply(health.EncodedLedger{}, e.Watched, health.Records{Lock: e.Lock}, after)
 	}
 	return e
 }
