@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/change"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -19,7 +20,7 @@ import (
 )
 
 // closeWork implements progress --close.
-func (t *target) closeWork(ctx context.Context, client *operator.Client, j health.Job, f progressFlags) (change.Changed, error) {
+func (t *target) closeWork(ctx context.Context, client *operator.Client, j catalog.Job, f progressFlags) (change.Changed, error) {
 	name := j.Spec.Name
 	state, err := client.Look(ctx, name)
 	if err != nil {
@@ -59,9 +60,9 @@ func (t *target) closeIncident(ctx context.Context, client *operator.Client, edi
 
 // jobsToEdit returns the jobs that the arguments of progress select. Only --close applies to a lost job.
 // Its alert has the name that it had when it was lost, which may now select other jobs too.
-func (t *target) jobsToEdit(cmd *cobra.Command, args []string, f progressFlags) (*operator.Client, []health.Job, error) {
+func (t *target) jobsToEdit(cmd *cobra.Command, args []string, f progressFlags) (*operator.Client, []catalog.Job, error) {
 	client, jobs, err := t.findJobs(cmd, args, f.closes)
-	lost := slices.DeleteFunc(slices.Clone(jobs), func(j health.Job) bool { return j.Lost == "" })
+	lost := slices.DeleteFunc(slices.Clone(jobs), func(j catalog.Job) bool { return j.Lost == "" })
 	if f.tick == "" && len(lost) > 0 {
 		jobs = lost
 	}
@@ -69,7 +70,7 @@ func (t *target) jobsToEdit(cmd *cobra.Command, args []string, f progressFlags) 
 }
 
 // ticksToClose parses one tick, or an inclusive range of the form FIRST..LAST.
-func ticksToClose(ctx context.Context, client *operator.Client, j health.Job, text string) (first, last time.Time, err error) {
+func ticksToClose(ctx context.Context, client *operator.Client, j catalog.Job, text string) (first, last time.Time, err error) {
 	zone, now := operator.Zone(j), client.Now()
 	if strings.Contains(text, when.SpanSeparator) {
 		first, last, err = when.Span(text, zone, now)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/change"
 	"github.com/solotick/solotick/internal/ops/dispatch"
@@ -16,7 +17,7 @@ import (
 
 // confirmTicks asks before a command that repeats work, or that may not process the selected ticks.
 // If it does not ask, it prints the same cautions as warnings.
-func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j health.Job, ticks []time.Time, f runFlags) error {
+func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j catalog.Job, ticks []time.Time, f runFlags) error {
 	what := describeRun(j, ticks)
 	var cautions []string
 	if f.force {
@@ -42,12 +43,12 @@ func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j he
 	return t.confirm(ctx, strings.Join(sentences, ". "), false)
 }
 
-func describeRun(j health.Job, ticks []time.Time) string {
+func describeRun(j catalog.Job, ticks []time.Time) string {
 	return fmt.Sprintf("This runs %s for %s", j.Spec.Name, describeTicks(ticks, operator.Zone(j)))
 }
 
 // forcedPrompt describes a run with --force.
-func forcedPrompt(j health.Job, listed dispatch.Listed, ticks []time.Time, f runFlags) (what string, cautions []string) {
+func forcedPrompt(j catalog.Job, listed dispatch.Listed, ticks []time.Time, f runFlags) (what string, cautions []string) {
 	effect, cautions := forcedEffect(j, listed.Resumes(), len(ticks), f)
 	what = describeRun(j, ticks) + effect + describeListed(listed, len(ticks))
 	return what, append(cautions, listedCautions(listed, operator.Zone(j))...)
@@ -55,7 +56,7 @@ func forcedPrompt(j health.Job, listed dispatch.Listed, ticks []time.Time, f run
 
 // forcedEffect completes the sentence "This runs JOB for TICKS". The resumes argument is true if one of
 // the ticks has kept its position.
-func forcedEffect(j health.Job, resumes bool, ticks int, f runFlags) (effect string, cautions []string) {
+func forcedEffect(j catalog.Job, resumes bool, ticks int, f runFlags) (effect string, cautions []string) {
 	if resumes && !f.restart && !f.resend {
 		if ticks == 1 && !f.yes {
 			return " from the position that it has kept, and repeats no pages", nil
@@ -106,7 +107,7 @@ func listedCautions(listed dispatch.Listed, zone *time.Location) (cautions []str
 }
 
 // earlierRerun returns a caution if another command has already rerun one of the ticks.
-func (t *target) earlierRerun(ctx context.Context, client *operator.Client, j health.Job, ticks []time.Time, f runFlags) []string {
+func (t *target) earlierRerun(ctx context.Context, client *operator.Client, j catalog.Job, ticks []time.Time, f runFlags) []string {
 	if f.resume != "" { // the earlier runs are the same command's
 		return nil
 	}

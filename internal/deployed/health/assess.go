@@ -6,6 +6,7 @@ import (
 
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -62,7 +63,7 @@ type Report struct {
 	missedRanges []MissedTicks // the missed ticks that are not closed
 	past         pastRuns
 
-	job     Job
+	job     catalog.Job
 	times   *overdue.Watch // the due times, which a job with After can take from upstream; nil if unknown
 	changed time.Time      // when the schedule of the due times last changed
 	behind  bool           // a job with After has a due tick that it has not started
@@ -93,7 +94,7 @@ func Assess(in Input) Report {
 }
 
 // assessLock returns the state that the lock item and the schedule show.
-func assessLock(j Job, lock control.State, watched history.Watched, delivered, now time.Time) Report {
+func assessLock(j catalog.Job, lock control.State, watched history.Watched, delivered, now time.Time) Report {
 	lock = Lock(j, lock, now)
 	j.Deployed = Deployed(j, watched)
 	j, off, turnedOff := offState(j, lock, watched, now)
@@ -191,7 +192,7 @@ func (r Report) failureSkipped() bool {
 //
 // For example, an hourly job has failed since its 10:00 tick, and the lock item now shows the 12:00 tick.
 // The result is 10:00.
-func firstAttempted(j Job, lock control.State) time.Time {
+func firstAttempted(j catalog.Job, lock control.State) time.Time {
 	tick := lock.Chain.Tick
 	firstAttempt := lock.OverdueAt().Add(-j.Spec.FinishWithin)
 	mayBeReplaced := tick.After(firstAttempt) && !lock.OverdueAt().IsZero()
@@ -207,7 +208,7 @@ func firstAttempted(j Job, lock control.State) time.Time {
 // overdueBySchedule returns the tick that makes the job overdue according to its schedule, and the newest
 // uncompleted tick that should have arrived. Each is zero if there is none. A tick after the schedule's end
 // date is never late. A job without a schedule is late one ExpectedInterval after done, its last completion.
-func overdueBySchedule(j Job, done, freed time.Time, watched history.Watched, delivered, now time.Time) (late, undelivered time.Time) {
+func overdueBySchedule(j catalog.Job, done, freed time.Time, watched history.Watched, delivered, now time.Time) (late, undelivered time.Time) {
 	watch, err := watchOf(j, done, freed, watched, delivered)
 	if err != nil { // without a schedule, only the expected interval is known
 		every := j.Spec.ExpectedInterval
@@ -227,7 +228,7 @@ func overdueBySchedule(j Job, done, freed time.Time, watched history.Watched, de
 }
 
 // watchOf returns the watch of a job's own schedule. It fails if the job has no valid schedule.
-func watchOf(j Job, done, freed time.Time, watched history.Watched, delivered time.Time) (overdue.Watch, error) {
+func watchOf(j catalog.Job, done, freed time.Time, watched history.Watched, delivered time.Time) (overdue.Watch, error) {
 	watch, err := j.Entry().Watch()
 	watch.Since = watched.Since
 	watch.Done = done

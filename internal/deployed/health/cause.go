@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -20,7 +21,7 @@ const invalidPause = "its pause record is invalid"
 
 // failure says why a job that is not paused is failing, or returns "". A long job is judged by the
 // attempts of its unfinished tick, and any other job by its latest run.
-func failure(j Job, lock control.State, now time.Time) string {
+func failure(j catalog.Job, lock control.State, now time.Time) string {
 	switch {
 	case PauseInEffect(lock): // the pause record is invalid
 		return invalidPause

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -19,7 +20,7 @@ func TestClosableNeedsTickThatNoRunCovers(t *testing.T) {
 		{"unknown", time.Time{}, false, false},
 		{"job without ticks", clockAt(1), true, false},
 	} {
-		r := Report{Lock: control.State{Tick: clockAt(2)}, job: Job{Tickless: c.tickless}}
+		r := Report{Lock: control.State{Tick: clockAt(2)}, job: catalog.Job{Tickless: c.tickless}}
 		if got := r.closable(c.tick); got != c.want {
 			t.Errorf("%s: closable = %t, want %t", c.name, got, c.want)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -14,7 +15,7 @@ const TriggerIdle = "idle"
 
 // AwaitsLastTick reports whether a job's schedule has ended, but its last ticks can still make the job
 // overdue. Until then, the schedule counts as enabled.
-func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time.Time) bool {
+func AwaitsLastTick(j catalog.Job, lock control.State, watched history.Watched, now time.Time) bool {
 	if !j.OutsideDates || j.Ends.IsZero() || now.Before(j.Ends) { // the schedule has not ended
 		return false
 	}
@@ -35,7 +36,7 @@ func AwaitsLastTick(j Job, lock control.State, watched history.Watched, now time
 }
 
 // untilEnd returns the earlier of t and the end date of a job's schedule, or t if the schedule has no end date.
-func untilEnd(j Job, t time.Time) time.Time {
+func untilEnd(j catalog.Job, t time.Time) time.Time {
 	if !j.Ends.IsZero() && j.Ends.Before(t) {
 		return j.Ends
 	}
@@ -54,7 +55,7 @@ func (r Report) Triggerless() bool { return r.job.Found != nil && !r.job.HasTrig
 //
 // A discovered trigger that is merely disabled can be a problem although off is "", because discovery cannot
 // tell whether a deployment disabled it.
-func offState(j Job, lock control.State, watched history.Watched, now time.Time) (_ Job, off string, problem bool) {
+func offState(j catalog.Job, lock control.State, watched history.Watched, now time.Time) (_ catalog.Job, off string, problem bool) {
 	switch {
 	case j.Bypassed:
 		return j, "bypassed", true

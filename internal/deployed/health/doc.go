@@ -1,6 +1,6 @@
 // Package health decides what state a job is in. It performs no I/O.
 //
-// A [Job] describes a job, wherever it is deployed. [Assess] combines that description with the
+// A [catalog.Job] describes a job, wherever it is deployed. [Assess] combines that description with the
 // job's stored items and the time. Alerts, `solotick status`, `solotick why` and the web UI all
 // report its result, so they cannot disagree.
 //

@@ -6,6 +6,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -45,7 +46,7 @@ func TestGapHasDueTimeWithoutSchedule(t *testing.T) {
 }
 
 func TestGapBetweenDueTimesHasNone(t *testing.T) {
-	var j Job
+	var j catalog.Job
 	j.Spec.Schedule = "cron(0 12 * * ? *)"
 	if (Report{Lock: lockWithCutOffGap(), times: dueTimes(j, time.Time{})}).GapHasDueTime() {
 		t.Error("a gap at night has a due time of a job that runs at noon")

@@ -38,7 +38,7 @@ func TestJobIsTheSameFromEverySource(t *testing.T) {
 	}
 	local := catalog.FromManifest(manifest.Job{Spec: spec, Function: "report" + trigger.LocalTicklessAlias})
 	lock := control.State{Prev: &control.Record{Started: noon, Ended: noon, Outcome: "completed"}}
-	for name, j := range map[string]health.Job{"installation": discovered, "observer": observed, "up": local} {
+	for name, j := range map[string]catalog.Job{"installation": discovered, "observer": observed, "up": local} {
 		overdue := func(after time.Duration) bool {
 			return !health.Assess(health.Input{Job: j, Lock: lock, Now: noon.Add(after)}).Overdue.IsZero()
 		}

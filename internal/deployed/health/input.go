@@ -4,19 +4,20 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // Input is what [Assess] knows about a job. Job and Now are required.
 type Input struct {
-	Job  Job
+	Job  catalog.Job
 	Lock control.State
 	Now  time.Time
 
 	// Watched is zero if no observer has seen the job.
 	Watched history.Watched
 	// Delivered is the newest tick that the schedule delivered, or zero if it is unknown; see
-	// [Job.NeedsDelivered]. An unknown tick can delay an overdue report but cannot cause one.
+	// [catalog.Job.NeedsDelivered]. An unknown tick can delay an overdue report but cannot cause one.
 	Delivered time.Time
 	// Evidence is nil if the caller has not read it. The report then lists only the unfinished work
 	// that the lock item shows, and no missed ticks.

@@ -8,9 +8,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Job is a job that package catalog has resolved.
-type Job = catalog.Job
-
 // Watched returns the monitoring state that the observer must store after reading the job's lock.
 // It advances Since if the schedule has changed or a pause has ended, so that earlier ticks do not
 // count as missed.
@@ -22,7 +19,7 @@ type Job = catalog.Job
 //   - Since becomes now if the fingerprint changes, or a pause begins or ends. If a pause has expired, Since
 //     becomes the end of that pause.
 //   - Tracked is when the observer began to record missed ticks, or zero if it does not record them.
-func Watched(j Job, stored history.Watched, lock control.State, now time.Time) history.Watched {
+func Watched(j catalog.Job, stored history.Watched, lock control.State, now time.Time) history.Watched {
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	w := stored
 	entry := j.Entry()

@@ -20,7 +20,7 @@ const Released singleton.Outcome = "released"
 //
 // It also drops the unfinished tick (Chain) of a job that no longer sets FinishWithin and has no partitions,
 // because the observer will not continue that tick.
-func Lock(j Job, lock control.State, now time.Time) control.State {
+func Lock(j catalog.Job, lock control.State, now time.Time) control.State {
 	notLong := j.Origin != catalog.Table && j.Spec.FinishWithin == 0 // a table alone does not show the settings
 	if notLong && len(lock.Partitions) == 0 {
 		lock.Chain = nil

@@ -5,17 +5,20 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // This file applies what only the observer can find out. The observer stores it for the commands.
 
 // Deployed returns the time of a job's last deployment, including the move of an alias.
-func Deployed(j Job, watched history.Watched) time.Time { return latest(j.Deployed, watched.Deployed) }
+func Deployed(j catalog.Job, watched history.Watched) time.Time {
+	return latest(j.Deployed, watched.Deployed)
+}
 
 // Obstacle returns the recorded reason that the observer cannot invoke a job to continue its tick. It returns "" if
 // none is recorded, if the job has no unfinished tick, or if a run or deployment is newer than the record.
-func Obstacle(j Job, s control.State, watched history.Watched) string {
+func Obstacle(j catalog.Job, s control.State, watched history.Watched) string {
 	if !LongTickUnfinished(s) {
 		return ""
 	}
@@ -42,7 +45,7 @@ func (r Report) withObstacle(watched history.Watched) Report {
 // TurnedOff reports whether a discovered job's trigger is disabled, and the observer has seen it enabled before.
 // It does not matter whether a deployment disabled the trigger, because discovery cannot tell. The result is false
 // for a trigger that was always disabled, and for a schedule that is outside its dates.
-func TurnedOff(j Job, watched history.Watched) bool {
+func TurnedOff(j catalog.Job, watched history.Watched) bool {
 	knownOff := watched.Trigger != "" // an earlier check has recorded the change
 	return j.Disabled && !j.OutsideDates && (lastSeenEnabled(watched) || knownOff)
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -19,7 +20,7 @@ func TestObstacleEndsWithTickOrDeployment(t *testing.T) {
 		{"finished tick", nil, 1, ""},
 		{"later deployment", &control.Chain{}, 3, ""},
 	} {
-		if got := Obstacle(Job{Deployed: clockAt(c.deployed)}, control.State{Chain: c.chain}, watched); got != c.want {
+		if got := Obstacle(catalog.Job{Deployed: clockAt(c.deployed)}, control.State{Chain: c.chain}, watched); got != c.want {
 			t.Errorf("%s: obstacle = %q, want %q", c.name, got, c.want)
 		}
 	}

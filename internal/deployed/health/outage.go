@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/overdue"
 )
 
@@ -32,7 +33,7 @@ type Outage struct {
 	// Pending reports that the restored trigger may still deliver the newest of them.
 	Pending bool
 
-	job        Job
+	job        catalog.Job
 	mayHaveRun bool
 	edited     bool // Done does not fit the current schedule, which the ticks come from
 }

@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -17,7 +18,7 @@ func LastStart(s control.State) time.Time {
 
 // Unproven reports whether a job's current code might not acquire the lock: its configuration does not prove
 // that it does, and no run has acquired the lock since the last deployment.
-func Unproven(j Job, s control.State) bool {
+func Unproven(j catalog.Job, s control.State) bool {
 	last := LastStart(s)
 	return j.MayIgnoreWrapper && (last.IsZero() || last.Before(j.Deployed))
 }

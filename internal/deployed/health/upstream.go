@@ -224,7 +224,7 @@ func (r Report) activity() string {
 
 // dueTimes returns a watch of the job's own schedule, or nil if it has no valid schedule. A rate schedule counts
 // from the known tick.
-func dueTimes(j Job, known time.Time) *overdue.Watch {
+func dueTimes(j catalog.Job, known time.Time) *overdue.Watch {
 	times, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
 	if err != nil {
 		return nil

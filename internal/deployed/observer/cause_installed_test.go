@@ -8,7 +8,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
@@ -18,10 +18,10 @@ import (
 func TestNewFailureAfterSkipOrResumeAlertsAgain(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	for name, act := range map[string]func(*stepped, health.Job){
-		"skip":          func(f *stepped, j health.Job) { f.skip(j, hour) },
-		"pause expires": func(f *stepped, j health.Job) { f.pause(j, 5*minute) },
-		"resume": func(f *stepped, j health.Job) {
+	for name, act := range map[string]func(*stepped, catalog.Job){
+		"skip":          func(f *stepped, j catalog.Job) { f.skip(j, hour) },
+		"pause expires": func(f *stepped, j catalog.Job) { f.pause(j, 5*minute) },
+		"resume": func(f *stepped, j catalog.Job) {
 			resume := f.pause(j, 0)
 			f.checkAt(75 * minute)
 			resume()
@@ -68,13 +68,13 @@ func TestGapAlertsOnceUnlessOperatorCausedIt(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
-		during func(*stepped, health.Job)
+		during func(*stepped, catalog.Job)
 		want   []string
 	}{
-		"outage": {func(*stepped, health.Job) {}, []string{"export dropped data"}},
-		"pause":  {func(f *stepped, j health.Job) { f.pause(j, 3*hour+30*minute) }, nil},
-		"skip":   {func(f *stepped, j health.Job) { until(210 * minute); f.skip(j, 3*hour) }, nil},
-		"failure, then pause": {func(f *stepped, j health.Job) {
+		"outage": {func(*stepped, catalog.Job) {}, []string{"export dropped data"}},
+		"pause":  {func(f *stepped, j catalog.Job) { f.pause(j, 3*hour+30*minute) }, nil},
+		"skip":   {func(f *stepped, j catalog.Job) { until(210 * minute); f.skip(j, 3*hour) }, nil},
+		"failure, then pause": {func(f *stepped, j catalog.Job) {
 			f.fire(j, hour, errExport)
 			until(3 * hour)
 			f.pause(j, 10*minute)

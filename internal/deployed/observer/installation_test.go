@@ -15,8 +15,8 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/diagnose"
@@ -119,7 +119,7 @@ func (f *stepped) drain() (results []simulation.Invocation) {
 	return results
 }
 
-func (f *stepped) job(name string) health.Job {
+func (f *stepped) job(name string) catalog.Job {
 	f.Helper()
 	j := f.Job(name)
 	if j.Problem != "" {
@@ -132,7 +132,7 @@ func (f *stepped) job(name string) health.Job {
 func (f *stepped) flush() { _ = f.DeliverHeld() }
 
 // invoke runs the function with its trigger's event for a tick. The handler returns result.
-func (f *stepped) invoke(j health.Job, tick events.Tick, result error) singleton.Outcome {
+func (f *stepped) invoke(j catalog.Job, tick events.Tick, result error) singleton.Outcome {
 	f.Helper()
 	payload, err := j.Found.Trigger.Event(tick.Time)
 	if tick.Source == events.KindManual {
@@ -179,7 +179,7 @@ func (f *stepped) wantNoLeak() {
 }
 
 // adopt adds an adopted function with a rule, lets the observer find it, and returns its job.
-func (f *stepped) adopt(expression string, variables ...string) health.Job {
+func (f *stepped) adopt(expression string, variables ...string) catalog.Job {
 	f.Helper()
 	f.Account.Adopted("export", variables...)
 	f.Account.Rule("due", expression, "export", "")
@@ -188,18 +188,18 @@ func (f *stepped) adopt(expression string, variables ...string) health.Job {
 }
 
 // fire waits for a time, and delivers it as a tick of the job's trigger.
-func (f *stepped) fire(j health.Job, at time.Duration, result error) {
+func (f *stepped) fire(j catalog.Job, at time.Duration, result error) {
 	f.Helper()
 	until(at)
 	f.invoke(j, events.Tick{Time: night.Add(at)}, result)
 }
 
-func (f *stepped) runManually(j health.Job, tick time.Time, force bool, result error) singleton.Outcome {
+func (f *stepped) runManually(j catalog.Job, tick time.Time, force bool, result error) singleton.Outcome {
 	f.Helper()
 	return f.invoke(j, events.Tick{Time: tick, Source: events.KindManual, Force: force}, result)
 }
 
-func (f *stepped) announce(j health.Job, action events.Control, tick time.Time) {
+func (f *stepped) announce(j catalog.Job, action events.Control, tick time.Time) {
 	f.Helper()
 	f.Must(f.Publish(f.Context(), events.ControlChanged{Header: events.Header{Job: j.Spec.Name, Tick: tick, At: time.Now()}, Control: action, By: "ana"}))
 	if !f.held {
@@ -208,7 +208,7 @@ func (f *stepped) announce(j health.Job, action events.Control, tick time.Time) 
 }
 
 // pause pauses the job for d, or until resume is called if d is zero.
-func (f *stepped) pause(j health.Job, d time.Duration) (resume func()) {
+func (f *stepped) pause(j catalog.Job, d time.Duration) (resume func()) {
 	f.Helper()
 	p := control.Pause{By: "ana", Why: "repair"}
 	if d > 0 {
@@ -223,7 +223,7 @@ func (f *stepped) pause(j health.Job, d time.Duration) (resume func()) {
 	}
 }
 
-func (f *stepped) skip(j health.Job, tick time.Duration) {
+func (f *stepped) skip(j catalog.Job, tick time.Duration) {
 	f.Helper()
 	seen, err := f.controls.Look(f.Context(), j.Spec.Name)
 	f.Must(err)
@@ -233,7 +233,7 @@ func (f *stepped) skip(j health.Job, tick time.Duration) {
 }
 
 // status returns the result of `solotick status` for a job, and its text.
-func (f *stepped) status(j health.Job) (status.Status, string) {
+func (f *stepped) status(j catalog.Job) (status.Status, string) {
 	f.Helper()
 	c, jobs := f.Client(j.Name())
 	all, _, err := status.Read(f.Context(), c, jobs)
@@ -244,7 +244,7 @@ func (f *stepped) status(j health.Job) (status.Status, string) {
 }
 
 // why returns the result of `solotick why` for a job, and its text.
-func (f *stepped) why(j health.Job, at string) (why.Diagnosis, string) {
+func (f *stepped) why(j catalog.Job, at string) (why.Diagnosis, string) {
 	f.Helper()
 	c, _ := f.Client(discovery.FunctionName(j.Name()))
 	d, err := diagnose.Why(f.Context(), c, j.Spec.Name, at, func(args ...string) string { return "solotick " + joinArgs(args...) })
@@ -256,7 +256,7 @@ func (f *stepped) why(j health.Job, at string) (why.Diagnosis, string) {
 
 // wantMissed compares the job's missed ticks with entries such as "24h0m0s failed" or "1h0m0s+2".
 // The number counts the further ticks of a range.
-func (f *stepped) wantMissed(j health.Job, want ...string) {
+func (f *stepped) wantMissed(j catalog.Job, want ...string) {
 	f.Helper()
 	status, text := f.status(j)
 	var got []string
@@ -273,7 +273,7 @@ func (f *stepped) wantMissed(j health.Job, want ...string) {
 }
 
 // forget makes the monitoring state look as if an earlier release had written it.
-func (f *stepped) forget(j health.Job) {
+func (f *stepped) forget(j catalog.Job) {
 	f.Helper()
 	w, err := f.History.Watched(f.Context(), j.Spec.Name)
 	f.Must(err)

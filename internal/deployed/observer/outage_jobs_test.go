@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/dispatch"
 )
@@ -58,7 +58,7 @@ func (a outageJobs) runDue(ctx context.Context) map[string]string {
 			delete(result, d.Name())
 		}
 	}
-	for _, d := range dispatch.RunDue(ctx, client, dispatch.RunRequest{By: "ana"}, ready, func(j health.Job, ran dispatch.Ran, err error) {
+	for _, d := range dispatch.RunDue(ctx, client, dispatch.RunRequest{By: "ana"}, ready, func(j catalog.Job, ran dispatch.Ran, err error) {
 		if result[j.Name()] = ran.Outcome; err != nil {
 			result[j.Name()] = err.Error()
 		}

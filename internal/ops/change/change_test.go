@@ -12,8 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/lockkit"
@@ -54,7 +54,7 @@ func TestPauseIsRejectedOnlyIfAllTriggersBypassLock(t *testing.T) {
 		{"no trigger", "", 0, false},
 	} {
 		found := &discovery.Job{Spec: job.Spec{After: c.after}, Function: &discovery.Function{Triggers: make([]discovery.Trigger, c.triggers)}}
-		if err := checkPausable(health.Job{Found: found}); (err != nil) != c.rejected {
+		if err := checkPausable(catalog.Job{Found: found}); (err != nil) != c.rejected {
 			t.Errorf("%s: error = %v, want rejected = %t", c.name, err, c.rejected)
 		}
 	}

@@ -32,7 +32,7 @@ func Stop(ctx context.Context, c *operator.Client, seen control.State, by string
 
 // StopTick stops all runs of the job's unfinished tick, and keeps the observer function from
 // invoking the job again for that tick.
-func StopTick(ctx context.Context, c *operator.Client, j health.Job, seen control.State, by string) (Changed, error) {
+func StopTick(ctx context.Context, c *operator.Client, j catalog.Job, seen control.State, by string) (Changed, error) {
 	if err := c.Controls.StopTick(ctx, seen.Job, by); err != nil {
 		return Changed{}, c.ExplainUpdate(err)
 	}
@@ -47,7 +47,7 @@ func StopTick(ctx context.Context, c *operator.Client, j health.Job, seen contro
 
 // Release frees the lock of a job or partition. It fails if the holder has renewed its lease since
 // the caller read the lock.
-func Release(ctx context.Context, c *operator.Client, j health.Job, seen control.State, by, reason string) (Changed, error) {
+func Release(ctx context.Context, c *operator.Client, j catalog.Job, seen control.State, by, reason string) (Changed, error) {
 	err := c.Controls.Release(ctx, seen, by, reason)
 	if changed, is := errors.AsType[*control.ChangedError](err); is && changed.Now.Owner == seen.Owner {
 		return Changed{}, fmt.Errorf("the holder of %s is alive: it just renewed its lease. The lock was not released", seen.Job)

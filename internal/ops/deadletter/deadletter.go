@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/why"
@@ -43,7 +43,7 @@ type Queue struct {
 
 // Read reads a job's dead-letter queues without deleting messages. SQS hides received
 // messages, so they are made visible again afterward.
-func Read(ctx context.Context, c connect.Connection, j health.Job) []Queue {
+func Read(ctx context.Context, c connect.Connection, j catalog.Job) []Queue {
 	type source struct {
 		url    string
 		decode func(types.Message) why.Letter
@@ -171,7 +171,7 @@ func (q Queue) Has(r *control.Record) bool {
 }
 
 // Count returns the number of messages in a job's dead-letter queues.
-func Count(ctx context.Context, c connect.Connection, j health.Job) (*int, error) {
+func Count(ctx context.Context, c connect.Connection, j catalog.Job) (*int, error) {
 	client := sqs.NewFromConfig(c.Config)
 	n := 0
 	for _, url := range []string{j.Failed, j.Undelivered} {

@@ -10,6 +10,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -135,7 +136,7 @@ func (b *Backfill) FinishCommand(r *control.Rerun) string {
 
 // sameTick reports whether a stored tick is the delivery of a due time. An EventBridge rule fires
 // at any second of its minute.
-func sameTick(j health.Job, due, stored time.Time) bool {
+func sameTick(j catalog.Job, due, stored time.Time) bool {
 	late := j.Adopted() && stored.After(due) && !stored.After(operator.EndOfPrecision(due))
 	return stored.Equal(due) || late
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/schedule"
@@ -89,7 +88,7 @@ func clientWithLambda(t *testing.T, db *dynamotest.DB, function lambdaFunc) *ope
 	return &operator.Client{AWS: conn, Locks: locks, Controls: control.New(locks)}
 }
 
-func hourlyReport() (j health.Job) {
+func hourlyReport() (j catalog.Job) {
 	j.Function = "report"
 	j.Spec.Name = "report"
 	j.Spec.Schedule = "cron(0 * * * ? *)"

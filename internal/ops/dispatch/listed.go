@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 )
@@ -20,13 +21,13 @@ type Listed struct {
 	// retry may have completed them since a report suggested their range.
 	NotMissed []time.Time
 
-	job   health.Job
+	job   catalog.Job
 	ticks []time.Time
 }
 
 // ListedFor looks up ascending ticks in the job's list of unfinished work. It finds nothing if
 // the job cannot be read, because the run reports that error.
-func ListedFor(ctx context.Context, c *operator.Client, j health.Job, ticks []time.Time) Listed {
+func ListedFor(ctx context.Context, c *operator.Client, j catalog.Job, ticks []time.Time) Listed {
 	r, err := c.Report(ctx, j)
 	if err != nil {
 		return Listed{}
@@ -39,7 +40,7 @@ func ListedFor(ctx context.Context, c *operator.Client, j health.Job, ticks []ti
 }
 
 // ListedIn looks up ascending ticks in a job's list and closures.
-func ListedIn(j health.Job, list health.List, closures health.Closures, ticks []time.Time) Listed {
+func ListedIn(j catalog.Job, list health.List, closures health.Closures, ticks []time.Time) Listed {
 	l := Listed{job: j, ticks: ticks}
 	l.Entries = slices.DeleteFunc(list.All(), func(e health.Entry) bool { return !includesAny(j, e, ticks) })
 	anyMissed := slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return e.Kind == health.KindMissed })
@@ -58,7 +59,7 @@ func ListedIn(j health.Job, list health.List, closures health.Closures, ticks []
 }
 
 // includesAny reports whether an entry is about one of the due times.
-func includesAny(j health.Job, e health.Entry, dues []time.Time) bool {
+func includesAny(j catalog.Job, e health.Entry, dues []time.Time) bool {
 	return slices.ContainsFunc(dues, func(due time.Time) bool { return e.Includes(due) || sameTick(j, due, e.Last) })
 }
 
@@ -97,7 +98,7 @@ func (l Listed) Requires(p health.Prerequisite) bool {
 // RangeTicks returns a job's ticks in the inclusive range, oldest first. A range within one entry of missed
 // ticks gets that entry's ticks, because the job's schedule may have changed since they were due. That also
 // applies to an expired entry, because an alert still has its command.
-func RangeTicks(ctx context.Context, c *operator.Client, j health.Job, from, to time.Time) ([]time.Time, error) {
+func RangeTicks(ctx context.Context, c *operator.Client, j catalog.Job, from, to time.Time) ([]time.Time, error) {
 	if j.CatchesUp() {
 		return c.Ticks(ctx, j, from, to)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/overdue"
@@ -33,7 +34,7 @@ type DueTick struct {
 	Reason string    `json:"not_run" doc:"reason code: attempted, closed, paused, stopped, disabled, constant_input, after, unverified, blocked, running, delivering, expired or interrupted"`
 	Text   string    `json:"text" doc:"the reason in words"`
 
-	job   health.Job
+	job   catalog.Job
 	event events.Tick
 	delay time.Duration // until Lambda no longer retries the trigger's event
 	// offered is set if the tick has passed every check, except that it may have run without the lock.
@@ -57,12 +58,12 @@ func (d DueTick) Due() string {
 
 // DueTicks returns the jobs whose newest due tick is not completed. A tick can run if its Reason is
 // empty, or if it is [DueTick.Offered]. DueTicks fails if a lock cannot be read.
-func DueTicks(ctx context.Context, c *operator.Client, jobs []health.Job) (all []DueTick, _ error) {
+func DueTicks(ctx context.Context, c *operator.Client, jobs []catalog.Job) (all []DueTick, _ error) {
 	if c.Stack == "" {
 		return nil, errors.New("--due cannot be used with --table, because a table has no schedules or functions: use --stack")
 	}
 	errs := make([]error, len(jobs))
-	ticks := wait.Each(jobs, operator.ConcurrentReads, func(i int, j health.Job) (d DueTick) {
+	ticks := wait.Each(jobs, operator.ConcurrentReads, func(i int, j catalog.Job) (d DueTick) {
 		d, errs[i] = dueTick(ctx, c, j)
 		return d
 	})
@@ -75,7 +76,7 @@ func DueTicks(ctx context.Context, c *operator.Client, jobs []health.Job) (all [
 }
 
 // dueTick returns the zero value if the job has nothing to do.
-func dueTick(ctx context.Context, c *operator.Client, j health.Job) (DueTick, error) {
+func dueTick(ctx context.Context, c *operator.Client, j catalog.Job) (DueTick, error) {
 	lock, err := c.Look(ctx, j.Spec.Name)
 	if _, invalid := errors.AsType[*lockkit.NotALockError](err); err != nil && !invalid {
 		return DueTick{}, err
@@ -142,7 +143,7 @@ func (d DueTick) verified(ctx context.Context, c *operator.Client, lock control.
 
 // unexpected says why the observer did not expect a tick. Its work has then usually run, at the time
 // of an earlier schedule or without the lock.
-func unexpected(j health.Job, r health.Report, watched history.Watched, tick time.Time) (reason, text string) {
+func unexpected(j catalog.Job, r health.Report, watched history.Watched, tick time.Time) (reason, text string) {
 	seen := health.LastSeenFingerprint(watched) == j.Entry().Fingerprint() && tick.After(watched.Changed)
 	// A stack need not have an observer. A run then shows that the job existed before the tick.
 	unobserved := j.Found == nil && !health.Monitored(watched) && !health.LastStart(r.Lock).IsZero()
@@ -156,7 +157,7 @@ func unexpected(j health.Job, r health.Report, watched history.Watched, tick tim
 }
 
 // newestLockedTick returns the newest tick in the history whose run has acquired the lock, or zero.
-func newestLockedTick(ctx context.Context, c *operator.Client, j health.Job) (newest time.Time, _ error) {
+func newestLockedTick(ctx context.Context, c *operator.Client, j catalog.Job) (newest time.Time, _ error) {
 	if c.History == nil {
 		return newest, errors.New("the table has no history")
 	}
@@ -174,7 +175,7 @@ const rollout = time.Minute
 
 // doubt says why a tick may have run without the lock, or returns "". The historyErr argument is the
 // error of [newestLockedTick].
-func doubt(j health.Job, lock control.State, tick time.Time, historyErr error) string {
+func doubt(j catalog.Job, lock control.State, tick time.Time, historyErr error) string {
 	started := health.LastStart(lock)
 	// Lambda starts the layer's wrapper before any code, so the configuration alone proves the lock.
 	layered := j.Found != nil && !j.MayIgnoreWrapper
@@ -191,7 +192,7 @@ func doubt(j health.Job, lock control.State, tick time.Time, historyErr error) s
 }
 
 // unsuited says why a job's state or settings rule out a run of its newest due tick.
-func unsuited(j health.Job, r health.Report, tick time.Time) (reason, text string) {
+func unsuited(j catalog.Job, r health.Report, tick time.Time) (reason, text string) {
 	last := health.LastRun(r.Lock)
 	stoppedSinceTick := last.Outcome == string(singleton.Stopped) && !last.Ended.Before(tick)
 	switch {
@@ -214,7 +215,7 @@ func unsuited(j health.Job, r health.Report, tick time.Time) (reason, text strin
 }
 
 // attempted returns a reason if the lock shows that a tick has arrived, or may have.
-func attempted(j health.Job, r health.Report, tick, now time.Time) (reason, text string) {
+func attempted(j catalog.Job, r health.Report, tick, now time.Time) (reason, text string) {
 	s := r.Lock
 	last := health.LastRun(s)
 	skipsOverlap := slices.Contains([]job.Policy{job.SkipWhenAlive, job.SkipAtOnce}, j.Spec.WithDefaults().Policy) && j.Spec.FinishWithin == 0
@@ -281,7 +282,7 @@ func Delay(ticks []DueTick) (longest time.Duration) {
 //
 // It reads each lock again just before the invocation, and returns the ticks that it did not run
 // and that are still not completed. After ctx is canceled, it starts no further run.
-func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTick, onRun func(health.Job, Ran, error)) []DueTick {
+func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTick, onRun func(catalog.Job, Ran, error)) []DueTick {
 	var mu sync.Mutex
 	began := time.Now()
 	ticks = slices.SortedStableFunc(slices.Values(ticks), func(a, b DueTick) int { return cmp.Compare(max(a.delay, 0), max(b.delay, 0)) })

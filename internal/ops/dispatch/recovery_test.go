@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -22,7 +22,7 @@ func TestRunDueDoesNotInvokeTickThatFailsSecondCheck(t *testing.T) {
 		confirmed := []DueTick{{Job: "report", Tick: time.Now(), job: hourlyReport()}}
 		time.Sleep(30 * time.Minute)
 		var runErr error
-		onRun := func(_ health.Job, _ Ran, err error) { runErr = err }
+		onRun := func(_ catalog.Job, _ Ran, err error) { runErr = err }
 		if left := RunDue(t.Context(), c, RunRequest{}, confirmed, onRun); len(left) != 1 || left[0].Reason != "unverified" {
 			t.Errorf("left = %+v, want an unverified tick", left)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/timeline"
@@ -32,7 +33,7 @@ type pastRun struct {
 
 // EarlierRerun says when and by whom one of the ascending ticks has already been rerun, or returns "".
 // If the history is unreadable, it returns the error together with what the lock item shows.
-func EarlierRerun(ctx context.Context, c *operator.Client, j health.Job, ticks []time.Time) (string, error) {
+func EarlierRerun(ctx context.Context, c *operator.Client, j catalog.Job, ticks []time.Time) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, repeatTimeout)
 	defer cancel()
 	q := history.Query{From: ticks[0], To: ticks[len(ticks)-1], Limit: repeatEntries}
@@ -63,7 +64,7 @@ func EarlierRerun(ctx context.Context, c *operator.Client, j health.Job, ticks [
 func within(q history.Query, tick time.Time) bool { return !tick.Before(q.From) && !tick.After(q.To) }
 
 // completedRuns returns the runs that have completed a tick of the query, oldest first.
-func completedRuns(ctx context.Context, c *operator.Client, j health.Job, q history.Query) (runs []pastRun, _ error) {
+func completedRuns(ctx context.Context, c *operator.Client, j catalog.Job, q history.Query) (runs []pastRun, _ error) {
 	if c.History == nil {
 		return nil, nil
 	}

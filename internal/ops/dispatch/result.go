@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -77,7 +78,7 @@ func (a Invocation) result() Ran {
 }
 
 // withRequest adds the job, the tick and the details of the invocation to a result.
-func (r Ran) withRequest(j health.Job, tick time.Time, out Invocation) Ran {
+func (r Ran) withRequest(j catalog.Job, tick time.Time, out Invocation) Ran {
 	r.Job = j.Spec.Name
 	r.Tick = tick
 	r.Warning = out.Warning

@@ -15,6 +15,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/invocation"
@@ -26,7 +27,7 @@ import (
 
 // RunRequest describes an operator's request to run a deployed job.
 type RunRequest struct {
-	Job           health.Job
+	Job           catalog.Job
 	By, Reason    string // recorded in the history
 	FormatCommand func(args ...string) string
 	Report, Warn  func(text string) // receive progress and warnings
@@ -84,7 +85,7 @@ func invoke(ctx context.Context, c *operator.Client, r RunRequest, tick events.T
 
 // manualTick returns the tick to send for a manual run. An adopted function receives the tick in a
 // schedule event, whose time has no fractional seconds, so its tick is always a whole second.
-func manualTick(ctx context.Context, c *operator.Client, j health.Job, requested time.Time) (time.Time, error) {
+func manualTick(ctx context.Context, c *operator.Client, j catalog.Job, requested time.Time) (time.Time, error) {
 	switch {
 	case !j.Adopted() || j.Tickless:
 		return requested, nil
@@ -95,7 +96,7 @@ func manualTick(ctx context.Context, c *operator.Client, j health.Job, requested
 }
 
 // CheckTicks returns an error if a manual run of the job cannot select a tick.
-func CheckTicks(c *operator.Client, j health.Job) error {
+func CheckTicks(c *operator.Client, j catalog.Job) error {
 	if j.Tickless {
 		return fmt.Errorf("the trigger of %s sends a constant input with no tick: omit --tick, --from and --force", j.Name())
 	}
@@ -105,7 +106,7 @@ func CheckTicks(c *operator.Client, j health.Job) error {
 // runManually calls the run function and records who requested the run, why, and the outcome. It
 // publishes one event at the start, so a record exists even if the CLI is killed, and one at the
 // end. A failure to publish does not prevent the run.
-func runManually(ctx context.Context, c *operator.Client, j health.Job, tick events.Tick, by, reason string, run func() (Invocation, error)) (Invocation, error) {
+func runManually(ctx context.Context, c *operator.Client, j catalog.Job, tick events.Tick, by, reason string, run func() (Invocation, error)) (Invocation, error) {
 	switch {
 	case itemloop.IsRetry(tick.Rerun):
 		reason = operator.WithFlag("--skipped", reason)
@@ -203,7 +204,7 @@ func awaitUpstreamTick(ctx context.Context, c *operator.Client, r RunRequest, ti
 
 // Notices returns the work that a tick may lack, and that of any tick that has completed since the
 // given time. It returns nil if the lock cannot be read, because the run's result does not depend on it.
-func Notices(ctx context.Context, c *operator.Client, j health.Job, tick, since time.Time) (notices []health.Notice) {
+func Notices(ctx context.Context, c *operator.Client, j catalog.Job, tick, since time.Time) (notices []health.Notice) {
 	s, _ := c.Look(ctx, j.Spec.Name)
 	for _, n := range health.Assess(health.Input{Job: j, Lock: s, Now: c.Now()}).Unfinished().Notices() {
 		if n.Tick.Equal(tick) || n.At.After(since) {

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/invocation"
@@ -21,7 +21,7 @@ import (
 )
 
 // Send is like [Run] but takes an arbitrary payload.
-func Send(ctx context.Context, c *operator.Client, j health.Job, input []byte, by string) (Invocation, error) {
+func Send(ctx context.Context, c *operator.Client, j catalog.Job, input []byte, by string) (Invocation, error) {
 	if a := j.Found; a != nil {
 		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because the function acquires the lock only for events from its triggers: use `%s`", a.Name, c.AWS.Solotick("run", a.Name))
 	}
@@ -29,7 +29,7 @@ func Send(ctx context.Context, c *operator.Client, j health.Job, input []byte, b
 }
 
 // send invokes a function synchronously. After an error, the outcome is unknown.
-func send(ctx context.Context, c *operator.Client, j health.Job, input []byte) (Invocation, error) {
+func send(ctx context.Context, c *operator.Client, j catalog.Job, input []byte) (Invocation, error) {
 	if j.Function == "" {
 		return Invocation{}, errors.New("cannot invoke a function with --table: use --stack, or run a command with exec")
 	}
@@ -51,7 +51,7 @@ func send(ctx context.Context, c *operator.Client, j health.Job, input []byte) (
 }
 
 // tickInput returns the function's payload for a tick.
-func tickInput(j health.Job, tick events.Tick) ([]byte, error) {
+func tickInput(j catalog.Job, tick events.Tick) ([]byte, error) {
 	input, err := events.Encode(tick, time.Now())
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func tickInput(j health.Job, tick events.Tick) ([]byte, error) {
 
 // sendTick invokes the function for a tick. Older deployments reject the fields "solotick_rerun"
 // and "since" before they run, so sendTick retries without the rejected fields.
-func sendTick(ctx context.Context, c *operator.Client, j health.Job, tick events.Tick, input []byte, onOld func()) (Invocation, error) {
+func sendTick(ctx context.Context, c *operator.Client, j catalog.Job, tick events.Tick, input []byte, onOld func()) (Invocation, error) {
 	out, err := send(ctx, c, j, input)
 	if err != nil || out.Failed == "" {
 		return out, err

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
@@ -20,7 +19,7 @@ var ErrTestAlert = errors.New("the test alert failed")
 
 // SendTestAlert asks the observer to send a test alert for a job, so that the test uses the observer's
 // own permissions. The zero job tests the route of untagged jobs.
-func SendTestAlert(ctx context.Context, c *operator.Client, j health.Job) error {
+func SendTestAlert(ctx context.Context, c *operator.Client, j catalog.Job) error {
 	observer := c.Manifest.Alerts
 	if c.IsInstallation() {
 		observer = installation.Observer

@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/schedule"
@@ -80,7 +81,7 @@ func (b *Backfill) mustWait(s control.State, tick time.Time) bool {
 
 // lastDuration returns how long the job's last run took, or 0 if that is unknown. It is at most the timeout, because
 // the record of a crashed run ends only when an operator releases the lock.
-func lastDuration(j health.Job, s control.State) time.Duration {
+func lastDuration(j catalog.Job, s control.State) time.Duration {
 	if s.Prev == nil || s.Prev.Ended.IsZero() {
 		return 0
 	}
@@ -97,7 +98,7 @@ func (b *Backfill) dueTimes(ctx context.Context, s control.State) schedule.Sched
 // tickAtRisk returns the uncompleted scheduled tick that would find the lock held by a rerun that starts now, and
 // the time after which that tick is no longer expected. Both are zero if there is no such tick. The done argument
 // is the last completed tick, and took is the duration of a run.
-func tickAtRisk(j health.Job, times schedule.Schedule, done, now time.Time, took time.Duration) (due, limit time.Time) {
+func tickAtRisk(j catalog.Job, times schedule.Schedule, done, now time.Time, took time.Duration) (due, limit time.Time) {
 	patience := j.Window + deliveryTime + took // the tick may have waited for the last run
 	next := times.Next(slices.MaxFunc([]time.Time{done, now.Add(-patience)}, time.Time.Compare))
 	if next.IsZero() || next.After(now.Add(took)) {
@@ -108,7 +109,7 @@ func tickAtRisk(j health.Job, times schedule.Schedule, done, now time.Time, took
 
 // endangersTicks reports whether reruns of this duration can make the job lose its scheduled ticks. Otherwise
 // waiting for those ticks would only slow the backfill down.
-func endangersTicks(j health.Job, took time.Duration) bool {
+func endangersTicks(j catalog.Job, took time.Duration) bool {
 	switch {
 	case j.Disabled, j.Spec.FinishWithin > 0: // a long job queues its ticks
 		return false

@@ -6,7 +6,6 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/ownitems"
 )
 
@@ -34,7 +33,7 @@ func reconcile(found []discovery.Job, lost []catalog.Lost) ([]discovery.Job, []c
 
 // selectJobs returns the named jobs, or all jobs if there are no names. It also returns the index of the
 // first name that matches no job, or -1.
-func selectJobs(found []discovery.Job, lost []catalog.Lost, names []string) (jobs []health.Job, unknown int) {
+func selectJobs(found []discovery.Job, lost []catalog.Lost, names []string) (jobs []catalog.Job, unknown int) {
 	matched := map[string]bool{}
 	selects := func(matches func(string) bool) bool {
 		selected := len(names) == 0
@@ -60,8 +59,8 @@ func selectJobs(found []discovery.Job, lost []catalog.Lost, names []string) (job
 }
 
 // withUniqueLabel names a lost job after its lock, if another job now has its label.
-func withUniqueLabel(lost health.Job, others []health.Job) health.Job {
-	if slices.ContainsFunc(others, func(j health.Job) bool { return j.Label == lost.Label }) {
+func withUniqueLabel(lost catalog.Job, others []catalog.Job) catalog.Job {
+	if slices.ContainsFunc(others, func(j catalog.Job) bool { return j.Label == lost.Label }) {
 		lost.Label = lost.Spec.Name
 	}
 	return lost

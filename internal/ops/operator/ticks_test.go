@@ -7,7 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -37,15 +37,15 @@ func clientOf(t *testing.T, db *dynamotest.DB) *Client {
 
 func TestTickUsesScheduleForInexactPastTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var nightly, downstream health.Job
+		var nightly, downstream catalog.Job
 		nightly.Spec = job.Spec{Name: "import", Schedule: "cron(30 2 * * ? *)", TimeZone: "Europe/Berlin"}
 		downstream.Spec = job.Spec{Name: "report", After: "import", TimeZone: "Europe/Berlin"}
 		client := clientOf(t, dynamotest.New())
 		client.Stack = "test"
-		client.jobs = []health.Job{nightly, downstream}
+		client.jobs = []catalog.Job{nightly, downstream}
 		for _, c := range []struct {
 			name       string
-			job        health.Job
+			job        catalog.Job
 			text, want string
 		}{
 			{"repeated hour", nightly, "1999-10-31 02:30", "1999-10-31T00:30:00Z"},

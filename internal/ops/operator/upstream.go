@@ -12,7 +12,7 @@ import (
 )
 
 // UpstreamJob returns a job that is upstream of j, directly or indirectly.
-func (c *Client) UpstreamJob(j health.Job, lock string) (health.Job, bool) {
+func (c *Client) UpstreamJob(j catalog.Job, lock string) (catalog.Job, bool) {
 	if j.Found == nil {
 		up, err := c.Job(lock)
 		return up, err == nil
@@ -22,11 +22,11 @@ func (c *Client) UpstreamJob(j health.Job, lock string) (health.Job, bool) {
 			return catalog.FromDiscovery(up), true
 		}
 	}
-	return health.Job{}, false
+	return catalog.Job{}, false
 }
 
 // lookup reads the state of upstream jobs. A job whose lock cannot be read counts as not started.
-func (c *Client) lookup(ctx context.Context, of health.Job, now time.Time) health.Lookup {
+func (c *Client) lookup(ctx context.Context, of catalog.Job, now time.Time) health.Lookup {
 	return func(name string) (health.Report, bool) {
 		j, found := c.UpstreamJob(of, name)
 		if !found {
@@ -44,7 +44,7 @@ func (c *Client) lookup(ctx context.Context, of health.Job, now time.Time) healt
 
 // WithUpstream completes the reports of several jobs. It reads each upstream job at most once, and not
 // at all if that job is among them.
-func (c *Client) WithUpstream(ctx context.Context, jobs []health.Job, alone []health.Report) (all []health.Report) {
+func (c *Client) WithUpstream(ctx context.Context, jobs []catalog.Job, alone []health.Report) (all []health.Report) {
 	known := map[string]health.Report{}
 	for i, j := range jobs {
 		known[j.Spec.Name] = alone[i]
@@ -64,20 +64,20 @@ func (c *Client) WithUpstream(ctx context.Context, jobs []health.Job, alone []he
 
 // tickSource returns the job whose schedule gives j its ticks. That is j itself, unless j has After
 // and no schedule.
-func (c *Client) tickSource(j health.Job) (_ health.Job, found bool) {
+func (c *Client) tickSource(j catalog.Job) (_ catalog.Job, found bool) {
 	seen := map[string]bool{} // an installation can contain a cycle
 	for j.Spec.Schedule == "" && j.Spec.After != "" {
 		seen[j.Spec.Name] = true
 		j, found = c.UpstreamJob(j, j.Spec.Upstream()[0])
 		if !found || seen[j.Spec.Name] {
-			return health.Job{}, false
+			return catalog.Job{}, false
 		}
 	}
 	return j, true
 }
 
 // upstreamDueTimes returns the due times of a job that takes its ticks from its upstream jobs.
-func (c *Client) upstreamDueTimes(ctx context.Context, j health.Job) (DueTimes, error) {
+func (c *Client) upstreamDueTimes(ctx context.Context, j catalog.Job) (DueTimes, error) {
 	source, found := c.tickSource(j)
 	if !found {
 		return DueTimes{}, nil

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/deadletter"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -25,8 +26,8 @@ type reading struct {
 
 // Read returns the state of each job, and warnings about optional data that it could not
 // read. It fails if a lock cannot be read.
-func Read(ctx context.Context, c *operator.Client, jobs []health.Job) ([]Status, []string, error) {
-	readings := wait.Each(jobs, operator.ConcurrentReads, func(_ int, j health.Job) reading { return readJob(ctx, c, j) })
+func Read(ctx context.Context, c *operator.Client, jobs []catalog.Job) ([]Status, []string, error) {
+	readings := wait.Each(jobs, operator.ConcurrentReads, func(_ int, j catalog.Job) reading { return readJob(ctx, c, j) })
 	all := make([]Status, len(jobs))
 	withoutUpstream := make([]health.Report, len(jobs))
 	for i, r := range readings {
@@ -53,7 +54,7 @@ func Read(ctx context.Context, c *operator.Client, jobs []health.Job) ([]Status,
 // readJob reads a job's status, but ignores its upstream jobs. An invalid lock item gives the state
 // "broken", not an error. A holder whose invocation is known to have ended is "dead", even if its lease
 // has not expired.
-func readJob(ctx context.Context, c *operator.Client, j health.Job) reading {
+func readJob(ctx context.Context, c *operator.Client, j catalog.Job) reading {
 	lock, err := c.Look(ctx, j.Spec.Name)
 	broken, isBroken := errors.AsType[*lockkit.NotALockError](err)
 	if err != nil && !isBroken {
@@ -89,7 +90,7 @@ func suggestNames(ctx context.Context, c *operator.Client, all []Status) {
 
 // jobWarnings returns a warning for each job whose history could not be read, and for each discovered job
 // whose use of the lock is unverified. The slices jobs and all have the same order.
-func jobWarnings(jobs []health.Job, all []Status) (warnings []string) {
+func jobWarnings(jobs []catalog.Job, all []Status) (warnings []string) {
 	for i, j := range jobs {
 		report := all[i].health
 		if report.HistoryUnread != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -18,7 +17,7 @@ func TestStatusTableShowsLastOutcome(t *testing.T) {
 	var all []Status
 	add := func(name string, s control.State, outcome string) {
 		s.Prev = &control.Record{Outcome: outcome, Err: "disk full"}
-		all = append(all, statusOf(catalog.FromTable(name), newSnapshot(health.Job{}, s, now).health, time.Time{}, now))
+		all = append(all, statusOf(catalog.FromTable(name), newSnapshot(catalog.Job{}, s, now).health, time.Time{}, now))
 	}
 	add("report", control.State{Exists: true}, "completed")
 	add("billing", control.State{Exists: true}, "failed")

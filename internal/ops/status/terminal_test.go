@@ -9,7 +9,6 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -23,7 +22,7 @@ func terminalJob(name, outcome string, held bool, now time.Time) Status {
 	if held {
 		s.Owner, s.Lease, s.Renewed = "owner", time.Minute, now
 	}
-	return statusOf(catalog.FromTable(name), newSnapshot(health.Job{}, s, now).health, time.Time{}, now)
+	return statusOf(catalog.FromTable(name), newSnapshot(catalog.Job{}, s, now).health, time.Time{}, now)
 }
 
 func TestTerminalTableKeepsOneLinePerHealthyJob(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -39,7 +39,7 @@ func TestChangesAreInCausalOrder(t *testing.T) {
 		"resumed":                 {before: control.State{Rests: true}, now: control.State{}},
 		"queued, stopped":         {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }()},
 	} {
-		golden.Text(t, strings.Join(changes(newSnapshot(health.Job{}, c.before, two.Add(c.was)), newSnapshot(health.Job{}, c.now, two.Add(c.is)), time.UTC), "\n"), name)
+		golden.Text(t, strings.Join(changes(newSnapshot(catalog.Job{}, c.before, two.Add(c.was)), newSnapshot(catalog.Job{}, c.now, two.Add(c.is)), time.UTC), "\n"), name)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestChangesReportEachStepOfChainOnce(t *testing.T) {
 	tick := at(t, "2026-12-17T01:00:00Z")
 	observe := func(after time.Duration, p control.Partition) snapshot {
 		chain := &control.Chain{Tick: tick, Started: tick, Deadline: tick.Add(time.Hour), Invocations: 2}
-		return newSnapshot(health.Job{}, control.State{Chain: chain, Partitions: []control.Partition{p}}, tick.Add(after))
+		return newSnapshot(catalog.Job{}, control.State{Chain: chain, Partitions: []control.Partition{p}}, tick.Add(after))
 	}
 	failed := control.Partition{Status: control.PartitionFailed, PeriodAttempts: 2, State: control.State{Prev: &control.Record{Tick: tick, Outcome: "failed", Err: "disk full"}}}
 	before := observe(0, control.Partition{Status: control.PartitionRunning})

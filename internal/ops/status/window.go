@@ -3,13 +3,13 @@ package status
 import (
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/schedule"
 )
 
 // windowWarnings returns a warning for each enabled job of a stack whose flexible window is too long. It skips
 // adopted functions, because discovery reports their windows.
-func windowWarnings(jobs []health.Job, now time.Time) (warnings []string) {
+func windowWarnings(jobs []catalog.Job, now time.Time) (warnings []string) {
 	for _, j := range jobs {
 		if j.Adopted() || j.Disabled {
 			continue

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/diagnose"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/status"
@@ -61,34 +61,34 @@ func (s *Server) explain(ctx context.Context, name, at string) (Panel, error) {
 }
 
 // reloadJob returns a listed job with its current trigger and settings, because the list's can be ten minutes old.
-func (r *reading) reloadJob(ctx context.Context, name string) (*operator.Client, health.Job, error) {
+func (r *reading) reloadJob(ctx context.Context, name string) (*operator.Client, catalog.Job, error) {
 	notFound := fmt.Errorf("job %s not found: select a job from the list", show.Quote(name))
 	// A lost job is listed under its lock's name if another job has its label.
-	hasName := func(j health.Job) bool { return j.Name() == name || j.Spec.Name == name }
+	hasName := func(j catalog.Job) bool { return j.Name() == name || j.Spec.Name == name }
 	if !slices.ContainsFunc(r.jobs, hasName) {
-		return nil, health.Job{}, notFound
+		return nil, catalog.Job{}, notFound
 	}
 	c, err := r.client.Reload(ctx)
 	if err != nil {
-		return nil, health.Job{}, err
+		return nil, catalog.Job{}, err
 	}
 	jobs, err := findJobs(ctx, c, name)
 	if err != nil {
-		return nil, health.Job{}, err
+		return nil, catalog.Job{}, err
 	}
 	i := slices.IndexFunc(jobs, hasName)
 	if i < 0 {
-		return nil, health.Job{}, notFound
+		return nil, catalog.Job{}, notFound
 	}
 	return c, jobs[i], nil
 }
 
-func readPanel(ctx context.Context, c *operator.Client, j health.Job, at string, command func(...string) string) (Panel, error) {
+func readPanel(ctx context.Context, c *operator.Client, j catalog.Job, at string, command func(...string) string) (Panel, error) {
 	diagnosis, err := diagnose.Why(ctx, c, j.Spec.Name, at, command)
 	if err != nil {
 		return Panel{}, err
 	}
-	all, _, err := status.Read(ctx, c, []health.Job{j}) // the list shows the warnings
+	all, _, err := status.Read(ctx, c, []catalog.Job{j}) // the list shows the warnings
 	if err != nil {
 		return Panel{}, err
 	}
@@ -122,7 +122,7 @@ func stepsOf(d why.Diagnosis, text func(string) string) (steps []Step) {
 	return steps
 }
 
-func readHistory(ctx context.Context, c *operator.Client, j health.Job) (table [][]Cell, _ error) {
+func readHistory(ctx context.Context, c *operator.Client, j catalog.Job) (table [][]Cell, _ error) {
 	entries := timeline.Entries(ctx, c, j.Spec.Name, history.Query{Limit: historyRows})
 	if j.Spec.FinishWithin > 0 {
 		entries = timeline.MergeContinuations(timeline.Entries(ctx, c, j.Spec.Name, history.Query{}), historyRows)

@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/status"
@@ -40,7 +40,7 @@ type View struct {
 // reading does not change.
 type reading struct {
 	client *operator.Client
-	jobs   []health.Job
+	jobs   []catalog.Job
 	listed time.Time             // when jobs was read
 	runs   map[string]recentRuns // by lock name
 	shown  View
@@ -101,7 +101,7 @@ func (r *reading) listJobs(ctx context.Context, c *operator.Client, names []stri
 }
 
 // findJobs returns the named jobs of a new client, or all of its jobs.
-func findJobs(ctx context.Context, c *operator.Client, names ...string) ([]health.Job, error) {
+func findJobs(ctx context.Context, c *operator.Client, names ...string) ([]catalog.Job, error) {
 	if c.IsInstallation() {
 		return c.DiscoverWithLost(ctx, names...)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/errtext"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/status"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -132,7 +132,7 @@ func lastActivity(j status.Status) (last time.Time) {
 	return last
 }
 
-func rowOf(j health.Job, s status.Status, recent recentRuns, now time.Time, text func(string) string) Job {
+func rowOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time, text func(string) string) Job {
 	level, report := s.Assessment()
 	row := Job{
 		Name: j.Name(), Language: s.Language, Schedule: j.Spec.Schedule, TimeZone: j.Spec.TimeZone,
@@ -160,7 +160,7 @@ func rowOf(j health.Job, s status.Status, recent recentRuns, now time.Time, text
 }
 
 // ticksOf returns a job's recent ticks, newest first. For a job without ticks, it returns the recent runs.
-func ticksOf(j health.Job, s status.Status, recent recentRuns, now time.Time) []webui.Tick {
+func ticksOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time) []webui.Tick {
 	_, report := s.Assessment()
 	strip := webui.Strip{CatchesUp: !j.Adopted()}
 	strip.SetState(report, now)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -131,7 +131,7 @@ func Words(line string) (words []string) {
 }
 
 // Client returns the client that the commands use, and the named jobs or all jobs.
-func (s *Installation) Client(names ...string) (*operator.Client, []health.Job) {
+func (s *Installation) Client(names ...string) (*operator.Client, []catalog.Job) {
 	s.Helper()
 	client, err := operator.OpenStack(s.ctx, connect.Access{Resolved: new(s.Account.Config())}, installation.Name, Operator)
 	s.Must(err)
@@ -141,7 +141,7 @@ func (s *Installation) Client(names ...string) (*operator.Client, []health.Job) 
 }
 
 // Job returns the first job with a name, as the commands see it. The name of its lock is Spec.Name.
-func (s *Installation) Job(name string) health.Job {
+func (s *Installation) Job(name string) catalog.Job {
 	s.Helper()
 	_, jobs := s.Client(name)
 	return jobs[0]
