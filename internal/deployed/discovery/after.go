@@ -35,7 +35,7 @@ func (f *Function) hasAfter() bool { return f.upstream() != nil }
 
 // Related returns all jobs that the search read to resolve j's After setting. They include everything
 // upstream of j, even if the query did not select it. The result is empty for a job without After.
-func (j Job) Related() []Job { return Jobs(j.Function.after.related) }
+func (j AdoptedJob) Related() []AdoptedJob { return Jobs(j.Function.after.related) }
 
 var isFunctionName = regexp.MustCompile(`^[\w-]{1,64}$`).MatchString
 
@@ -129,7 +129,7 @@ func resolveAfter(functions []*Function) {
 
 // graphSpec returns the job's settings for the dependency graph. The graph identifies the job by its Name
 // instead of its lock, so that its errors name jobs.
-func (j Job) graphSpec() job.Spec {
+func (j AdoptedJob) graphSpec() job.Spec {
 	spec := j.Spec
 	spec.Name = j.Name
 	if j.Tickless() { // it completes no ticks that another job could follow
@@ -164,10 +164,10 @@ func inheritPartial(functions []*Function, jobs jobIndex) {
 
 // jobIndex holds each job under its function's name, and under the [FunctionName] of its lock if that
 // differs. [jobIndex.matching] thus needs to test only a few jobs.
-type jobIndex map[string][]Job
+type jobIndex map[string][]AdoptedJob
 
 // indexJobs builds the index. A job appears only once under each key.
-func indexJobs(jobs []Job) jobIndex {
+func indexJobs(jobs []AdoptedJob) jobIndex {
 	index := jobIndex{}
 	for _, j := range jobs {
 		keys := []string{j.Function.Name, FunctionName(j.Spec.Name)} // equal, unless the lock has a configured name
@@ -178,10 +178,10 @@ func indexJobs(jobs []Job) jobIndex {
 	return index
 }
 
-// matching returns the jobs that a name refers to; see [Job.Matches].
-func (index jobIndex) matching(name string) []Job {
+// matching returns the jobs that a name refers to; see [AdoptedJob.Matches].
+func (index jobIndex) matching(name string) []AdoptedJob {
 	candidates := slices.Clone(index[FunctionName(name)])
-	return slices.DeleteFunc(candidates, func(j Job) bool { return !j.Matches(name) })
+	return slices.DeleteFunc(candidates, func(j AdoptedJob) bool { return !j.Matches(name) })
 }
 
 // rejectAfterIfTriggered records a problem if the function has After, and it or any of its aliases and versions

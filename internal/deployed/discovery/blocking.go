@@ -111,7 +111,7 @@ func (f *Function) settings() (job.Spec, error) {
 //
 // [Function.Problems] reports the same causes. Problem quotes no variable except SOLOTICK_SPEC, so it is
 // safe for alerts and logs.
-func (j Job) Problem() string {
+func (j AdoptedJob) Problem() string {
 	f := j.Function
 	nothingStartsIt := j.Spec.After == "" && len(f.Triggers) == 0
 	if nothingStartsIt {
@@ -148,7 +148,7 @@ func (f *Function) setupProblems() (texts []string) {
 
 // invalidVariables returns the names of the job's invalid variables other than SOLOTICK_SPEC, sorted and
 // each once.
-func (j Job) invalidVariables() []string {
+func (j AdoptedJob) invalidVariables() []string {
 	names := slices.Clone(j.Function.badVariables)
 	if j.badName {
 		names = append(names, trigger.NameVariable)
@@ -162,7 +162,7 @@ func (j Job) invalidVariables() []string {
 //
 //   - No trigger takes the job's lock, and the function has an enabled trigger that runs without a lock.
 //   - The job has a constant input, and [trigger.InputsVariable], which lists such inputs, is not a JSON array.
-func (j Job) unlockedRunsWarning() string {
+func (j AdoptedJob) unlockedRunsWarning() string {
 	f := j.Function
 	if f.Config.Native() { // solotick.Start never runs the handler without the lock
 		return ""
@@ -183,7 +183,7 @@ func (j Job) unlockedRunsWarning() string {
 // triggerProblem says why the function rejects the job's events, or returns "". A long job rejects an
 // input without a tick, and solotick.Start rejects an input that takes no lock. Disabled triggers do
 // not count.
-func (j Job) triggerProblem() string {
+func (j AdoptedJob) triggerProblem() string {
 	f := j.Function
 	sendsConstantInput := j.Tickless() && !j.Trigger.Disabled
 	if sendsConstantInput && f.badSpec == "" {

@@ -10,7 +10,7 @@ import (
 
 func TestMalformedInputsProblemSaysWhatRuns(t *testing.T) {
 	const input = `{"report":"daily"}`
-	jobWith := func(inputs string) discovery.Job {
+	jobWith := func(inputs string) discovery.AdoptedJob {
 		a := accounttest.New()
 		a.Adopted("report", "SOLOTICK_INPUTS="+inputs)
 		a.Rule("nightly", daily, "report", input)

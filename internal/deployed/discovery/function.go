@@ -51,7 +51,7 @@ type Function struct {
 	Go         bool // the function is adopted through solotick.Wrap or solotick.Start, without the wrapper
 	Managed    bool // the function belongs to a project stack or uses another lock table
 	// MayIgnoreWrapper is set if the configuration does not show that Lambda starts the wrapper,
-	// as with an OS-only runtime or a container image. See [Job.Unverified].
+	// as with an OS-only runtime or a container image. See [AdoptedJob.Unverified].
 	MayIgnoreWrapper bool
 	// Partial is set if some schedules were not read, so Triggers may be incomplete.
 	Partial bool

@@ -21,9 +21,9 @@ import (
 // merely arrives later than necessary.
 const lambdaRetries = 2
 
-// Job is a job of an adopted function. A function has one job for each lock that its triggers
+// AdoptedJob is a job of an adopted function. A function has one job for each lock that its triggers
 // take.
-type Job struct {
+type AdoptedJob struct {
 	// Name is the function's name. If the function has several jobs, Name also includes the
 	// trigger, as in "report#rule/nightly". It has the lock's input hash only if one trigger
 	// sends the function several inputs.
@@ -43,7 +43,7 @@ type Job struct {
 // Jobs returns the jobs of the adopted functions, sorted by name. A function gets one job for each lock
 // that its triggers take. If they take none, or if the function has After, it gets one job without a
 // trigger.
-func Jobs(functions []*Function) []Job {
+func Jobs(functions []*Function) []AdoptedJob {
 	set := jobSet{index: map[string]int{}, count: map[string]int{}, locks: map[string][]string{}}
 	for _, f := range functions {
 		for _, t := range f.Triggers {
@@ -62,21 +62,21 @@ func Jobs(functions []*Function) []Job {
 		}
 	}
 	set.shortenNames()
-	slices.SortStableFunc(set.jobs, func(a, b Job) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(set.jobs, func(a, b AdoptedJob) int { return cmp.Compare(a.Name, b.Name) })
 	return set.jobs
 }
 
 // jobSet collects one job for each lock.
 type jobSet struct {
-	jobs  []Job
+	jobs  []AdoptedJob
 	index map[string]int      // the position in jobs, by lock
 	count map[string]int      // the number of jobs, by function name
 	locks map[string][]string // the locks that a trigger takes, by its [Function.triggerJobName]
 }
 
-// add adds a job. If another job has the same lock, only one of the two stays; see [Job.replaces]. Either way,
+// add adds a job. If another job has the same lock, only one of the two stays; see [AdoptedJob.replaces]. Either way,
 // the name of j's trigger becomes another name of the job that stays.
-func (s *jobSet) add(j Job) {
+func (s *jobSet) add(j AdoptedJob) {
 	lock := j.Spec.Name
 	i, lockHasJob := s.index[lock]
 	if !lockHasJob {
@@ -98,7 +98,7 @@ func (s *jobSet) add(j Job) {
 
 // replaces reports whether j should take the place of an earlier job with the same lock. It should if it
 // has a trigger and the earlier trigger is disabled, or if only j has ticks and its trigger is enabled.
-func (j Job) replaces(earlier Job) bool {
+func (j AdoptedJob) replaces(earlier AdoptedJob) bool {
 	followsDisabled := earlier.Trigger.Disabled && j.hasTrigger()
 	addsTicks := earlier.Tickless() && !j.Tickless() && !j.Trigger.Disabled
 	return followsDisabled || addsTicks
@@ -131,9 +131,9 @@ func (s *jobSet) shortenNames() {
 // newJob returns the job for a trigger's event, with its full name. A job without After gets the
 // trigger's schedule, or no schedule if that is invalid. A job with After keeps the schedule in its
 // settings, unless it has inherited one from several upstream jobs; see [resolveAfter].
-func newJob(f *Function, t Trigger, event trigger.Event) Job {
+func newJob(f *Function, t Trigger, event trigger.Event) AdoptedJob {
 	lock, validName := f.checkedLock(event.Trigger)
-	spec, _ := f.settings() // Job.Problem reports the error
+	spec, _ := f.settings() // AdoptedJob.Problem reports the error
 	spec.Name = lock
 	spec.Timeout = f.Timeout
 	spec.Retries = lambdaRetries
@@ -154,7 +154,7 @@ func newJob(f *Function, t Trigger, event trigger.Event) Job {
 		spec.Schedule = ""
 		spec.TimeZone = ""
 	}
-	j := Job{Spec: spec, Function: f, Trigger: t, Guarantee: event.Guarantee, badName: !validName}
+	j := AdoptedJob{Spec: spec, Function: f, Trigger: t, Guarantee: event.Guarantee, badName: !validName}
 	j.Name = j.fullName()
 	return j
 }
@@ -169,7 +169,7 @@ func (f *Function) triggerJobName(t Trigger) string {
 // without a suffix gets "#tick", because the function's name alone matches all its jobs.
 //
 // Examples are "report#rule/nightly" and "report#tick".
-func (j Job) fullName() string {
+func (j AdoptedJob) fullName() string {
 	return j.Function.Name + cmp.Or(j.Function.lockSuffix(j.Spec.Name), "#tick")
 }
 
@@ -183,7 +183,7 @@ func (f *Function) lockSuffix(lock string) string {
 
 // Matches reports whether name refers to the job. The name can be the job's full name, its
 // lock name, FUNCTION#TRIGGER, FUNCTION:ALIAS, or the function's name or ARN.
-func (j Job) Matches(name string) bool {
+func (j AdoptedJob) Matches(name string) bool {
 	f := j.Function
 	names := []string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}
 	names = append(names, j.byTrigger...)
@@ -196,7 +196,7 @@ func (j Job) Matches(name string) bool {
 // Unverified returns a warning if the function may run without the wrapper, and "" otherwise. A
 // run's record in the job's lock proves that the wrapper starts. A fencing token does not, because
 // a pause also sets one.
-func (j Job) Unverified(lock control.State) string {
+func (j AdoptedJob) Unverified(lock control.State) string {
 	hasRun := lock.Run != nil || lock.Prev != nil
 	if hasRun || !j.Function.MayIgnoreWrapper {
 		return ""
@@ -263,14 +263,14 @@ func FunctionName(name string) string {
 }
 
 // Tickless reports whether the job's trigger sends a constant input, which has no tick.
-func (j Job) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
+func (j AdoptedJob) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
 
 // hasTrigger reports whether a rule or schedule takes the job's lock.
-func (j Job) hasTrigger() bool { return j.Trigger.ARN != "" }
+func (j AdoptedJob) hasTrigger() bool { return j.Trigger.ARN != "" }
 
 // Payload returns the event that the job's trigger would send for a tick. It fails for a job that has
 // neither a trigger nor After.
-func (j Job) Payload(tick events.Tick) ([]byte, error) {
+func (j AdoptedJob) Payload(tick events.Tick) ([]byte, error) {
 	if !j.hasTrigger() && j.Spec.After == "" {
 		return nil, fmt.Errorf("%s has no rule or schedule that takes a lock, so solotick does not know which event to send: see `%s`", j.Name, j.Function.Command("scan", j.Function.Name))
 	}

@@ -14,7 +14,7 @@ func TestUpstreamSearchAsksOnceForEachValidName(t *testing.T) {
 }
 
 func TestJobNameCanCombineAliasAndTrigger(t *testing.T) {
-	j := Job{Function: &Function{Name: "report", Qualifier: "live"}}
+	j := AdoptedJob{Function: &Function{Name: "report", Qualifier: "live"}}
 	j.Trigger.ARN = "arn:aws:events:us-east-1:123456789012:rule/nightly"
 	if !j.Matches("report:live#rule/nightly") || j.Matches("report:live#rule/hourly") {
 		t.Error("the job must match its alias only with its own trigger")
@@ -22,7 +22,7 @@ func TestJobNameCanCombineAliasAndTrigger(t *testing.T) {
 }
 
 func TestJobWithoutTriggerDoesNotMatchEmptyTriggerName(t *testing.T) {
-	j := Job{Function: &Function{Name: "billing"}}
+	j := AdoptedJob{Function: &Function{Name: "billing"}}
 	j.Spec.Name = "billing"
 	if name := j.Function.Target() + "#"; j.Matches(name) {
 		t.Errorf("the job matches %q", name)

@@ -38,7 +38,7 @@ func (f *Function) lastProblem() *Problem { return &f.problems[len(f.problems)-1
 
 // Problems returns everything in the function's configuration and triggers that prevents or
 // weakens locking. A problem's text can quote the value of a solotick environment variable, so the
-// observer uses [Job.Problem] instead. A managed function has no problems.
+// observer uses [AdoptedJob.Problem] instead. A managed function has no problems.
 func (f *Function) Problems() []Problem {
 	if f.Managed {
 		return nil

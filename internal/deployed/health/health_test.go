@@ -21,7 +21,7 @@ var noon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 
 func TestLanguageOfOSOnlyRuntime(t *testing.T) {
 	for isGo, want := range map[bool]string{true: "", false: "unknown"} {
-		j := catalog.FromDiscovery(discovery.Job{Function: &discovery.Function{Runtime: "provided.al2023", Go: isGo}})
+		j := catalog.FromDiscovery(discovery.AdoptedJob{Function: &discovery.Function{Runtime: "provided.al2023", Go: isGo}})
 		if j.Language != want {
 			t.Errorf("Go is %t: got language %q, want %q", isGo, j.Language, want)
 		}
@@ -30,7 +30,7 @@ func TestLanguageOfOSOnlyRuntime(t *testing.T) {
 
 func TestJobIsTheSameFromEverySource(t *testing.T) {
 	spec := job.Spec{Name: "lock", Schedule: "rate(1 hour)", Timeout: time.Minute, Retries: 2}
-	found := discovery.Job{Name: "report", Spec: spec, Function: &discovery.Function{Name: "report", Runtime: "python3.13"}, Guarantee: trigger.OneAtATime}
+	found := discovery.AdoptedJob{Name: "report", Spec: spec, Function: &discovery.Function{Name: "report", Runtime: "python3.13"}, Guarantee: trigger.OneAtATime}
 	discovered := catalog.FromDiscovery(found)
 	observed, err := catalog.FromEntry(discovered.Entry())
 	if err != nil || discovered.Language != "Python" || observed.Name() != "report" {

@@ -53,7 +53,7 @@ func TestPauseIsRejectedOnlyIfAllTriggersBypassLock(t *testing.T) {
 		{"upstream job", "import", 1, false},
 		{"no trigger", "", 0, false},
 	} {
-		found := &discovery.Job{Spec: job.Spec{After: c.after}, Function: &discovery.Function{Triggers: make([]discovery.Trigger, c.triggers)}}
+		found := &discovery.AdoptedJob{Spec: job.Spec{After: c.after}, Function: &discovery.Function{Triggers: make([]discovery.Trigger, c.triggers)}}
 		if err := checkPausable(catalog.Job{Found: found}); (err != nil) != c.rejected {
 			t.Errorf("%s: error = %v, want rejected = %t", c.name, err, c.rejected)
 		}

@@ -45,7 +45,7 @@ func adoptedJob(j catalog.Job) *Job {
 
 // verifyAdopted returns a passing ([Held]) finding if the function is safe to invoke as a test. It
 // is safe if the solotick wrapper will skip a completed tick without calling the handler.
-func (s *Stack) verifyAdopted(ctx context.Context, j *discovery.Job) Finding {
+func (s *Stack) verifyAdopted(ctx context.Context, j *discovery.AdoptedJob) Finding {
 	var blocking, warnings []string
 	for _, p := range append(j.Function.Problems(), ObserverProblems(ctx, s.AWS.config, j.Function)...) {
 		if p.Warning {

@@ -20,12 +20,12 @@ func (c *Client) readLost(ctx context.Context) []catalog.Lost {
 
 // reconcile drops the lost jobs whose trigger has returned since the observer's last check. It also
 // drops the job without a trigger that discovery returns in place of a function's lost job.
-func reconcile(found []discovery.Job, lost []catalog.Lost) ([]discovery.Job, []catalog.Lost) {
-	hasTrigger := func(j discovery.Job) bool { return j.Trigger.ARN != "" || j.Spec.After != "" }
+func reconcile(found []discovery.AdoptedJob, lost []catalog.Lost) ([]discovery.AdoptedJob, []catalog.Lost) {
+	hasTrigger := func(j discovery.AdoptedJob) bool { return j.Trigger.ARN != "" || j.Spec.After != "" }
 	lost = slices.DeleteFunc(slices.Clone(lost), func(l catalog.Lost) bool {
-		return slices.ContainsFunc(found, func(j discovery.Job) bool { return j.Spec.Name == l.Entry.Name && hasTrigger(j) })
+		return slices.ContainsFunc(found, func(j discovery.AdoptedJob) bool { return j.Spec.Name == l.Entry.Name && hasTrigger(j) })
 	})
-	found = slices.DeleteFunc(found, func(j discovery.Job) bool {
+	found = slices.DeleteFunc(found, func(j discovery.AdoptedJob) bool {
 		return !hasTrigger(j) && slices.ContainsFunc(lost, func(l catalog.Lost) bool { return l.Matches(j.Function.Name) })
 	})
 	return found, lost
@@ -33,7 +33,7 @@ func reconcile(found []discovery.Job, lost []catalog.Lost) ([]discovery.Job, []c
 
 // selectJobs returns the named jobs, or all jobs if there are no names. It also returns the index of the
 // first name that matches no job, or -1.
-func selectJobs(found []discovery.Job, lost []catalog.Lost, names []string) (jobs []catalog.Job, unknown int) {
+func selectJobs(found []discovery.AdoptedJob, lost []catalog.Lost, names []string) (jobs []catalog.Job, unknown int) {
 	matched := map[string]bool{}
 	selects := func(matches func(string) bool) bool {
 		selected := len(names) == 0
