@@ -17,7 +17,7 @@ import (
 func TestCommandInAlertShowsHistoryOfRemovedJob(t *testing.T) {
 	w, account := newWorld(t), accounttest.New()
 	w.want(exitOK, "run report --tick now")
-	removed := alert.Record{Job: overdue.Job{Name: "report"}}.Disappear()
+	removed := alert.Record{Job: overdue.JobEntry{Name: "report"}}.Disappear()
 	for i, command := range []string{"solotick --stack " + testStack, "solotick --region eu-central-1"} {
 		topic := alert.Topic{Client: sns.NewFromConfig(account.Config()), ARN: "topic", Command: command, Table: testTable}
 		if err := topic.Publish(t.Context(), []alert.Record{removed}); err != nil {

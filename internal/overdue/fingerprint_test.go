@@ -7,7 +7,7 @@ import (
 
 func TestParseFingerprintRestoresSchedule(t *testing.T) {
 	midnight := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
-	for want, j := range map[time.Time]Job{
+	for want, j := range map[time.Time]JobEntry{
 		midnight.Add(4 * time.Hour): {Schedule: "cron(0 4 * * ? *)"},
 		midnight.Add(3 * time.Hour): {Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin"},
 		{}:                          {Schedule: "cron(0 4 * * ? *)", Disabled: true},

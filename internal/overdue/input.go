@@ -8,7 +8,7 @@ const WorkEvery = time.Minute
 // Input is the event that the observer's schedule sends. Fields may be added but never changed,
 // because a stack can run an observer of another version.
 type Input struct {
-	Jobs []Job `json:"overdue"`
+	Jobs []JobEntry `json:"overdue"`
 	// Schedules maps a job's name to the name of its schedule, if the observer may read that
 	// schedule. The observer starts an undelivered tick only for a job that is listed here.
 	Schedules map[string]string `json:"schedules,omitempty"`

@@ -95,9 +95,12 @@ func (w Watch) Missed(now time.Time) time.Time {
 // Every is the observer's polling interval.
 const Every = 10 * time.Minute
 
-// Job describes one job for the observer, the Lambda function that monitors jobs. The
+// Job is the name that released versions of infra/cdk use for [JobEntry].
+type Job = JobEntry
+
+// JobEntry describes one job for the observer, the Lambda function that monitors jobs. The
 // observer's scheduled event contains a list of them.
-type Job struct {
+type JobEntry struct {
 	Name     string  `json:"job"`
 	Schedule string  `json:"schedule"`
 	TimeZone string  `json:"time_zone,omitempty"`
@@ -109,7 +112,7 @@ type Job struct {
 	Tickless bool   `json:"tickless,omitempty"` // runs have no tick, so the observer monitors their start times
 
 	// The standalone CloudFormation template cannot compute Takes, so it sets these fields
-	// instead. [Job.RetryWindow] uses them.
+	// instead. [JobEntry.RetryWindow] uses them.
 	Timeout float64 `json:"timeout_s,omitempty"`
 	Retries int     `json:"retries,omitempty"`
 	MaxAge  float64 `json:"max_age_s,omitempty"`
@@ -133,8 +136,8 @@ type Job struct {
 }
 
 // NewJob returns the observer's input entry for a job.
-func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
-	j := Job{Name: spec.Name, Schedule: spec.Schedule, TimeZone: spec.TimeZone, Takes: RetryWindow(spec, window).Seconds(), Disabled: disabled, Window: window.Seconds()}
+func NewJob(spec job.Spec, window time.Duration, disabled bool) JobEntry {
+	j := JobEntry{Name: spec.Name, Schedule: spec.Schedule, TimeZone: spec.TimeZone, Takes: RetryWindow(spec, window).Seconds(), Disabled: disabled, Window: window.Seconds()}
 	if spec.FinishWithin > 0 {
 		j.FinishWithin = spec.FinishWithin.Seconds()
 		j.Lease = spec.Lease.Seconds()
@@ -150,7 +153,7 @@ func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
 }
 
 // Spec returns the settings that the observer needs to resume the job's unfinished ticks.
-func (j Job) Spec() job.Spec {
+func (j JobEntry) Spec() job.Spec {
 	spec := job.Spec{Name: j.Name, FinishWithin: seconds(j.FinishWithin), Lease: seconds(j.Lease), MaxAge: seconds(j.MaxAge)}
 	if j.After != "" {
 		spec.After = j.After
@@ -162,7 +165,7 @@ func (j Job) Spec() job.Spec {
 }
 
 // RetryWindow returns the job's [RetryWindow].
-func (j Job) RetryWindow() time.Duration {
+func (j JobEntry) RetryWindow() time.Duration {
 	if j.Takes == 0 && j.Timeout > 0 {
 		return RetryWindow(job.Spec{Timeout: seconds(j.Timeout), Retries: j.Retries, MaxAge: seconds(j.MaxAge)}, 0)
 	}
@@ -173,7 +176,7 @@ func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Se
 
 // Watch validates j and returns a Watch with the job's schedule and the time allowed for each
 // tick.
-func (j Job) Watch() (Watch, error) {
+func (j JobEntry) Watch() (Watch, error) {
 	retryWindow := j.RetryWindow()
 	if j.Name == "" || retryWindow <= 0 {
 		return Watch{}, fmt.Errorf("invalid job %q with takes_s %v: the name must not be empty and takes_s must be positive", j.Name, j.Takes)
@@ -185,18 +188,18 @@ func (j Job) Watch() (Watch, error) {
 	return Watch{Schedule: s, Grace: retryWindow + seconds(j.FinishWithin), MaxHeld: retryWindow, Window: seconds(j.Window)}, nil
 }
 
-// Disabled is the [Job.Fingerprint] of a disabled schedule.
+// Disabled is the [JobEntry.Fingerprint] of a disabled schedule.
 const Disabled = "disabled"
 
 // Fingerprint returns a string that changes whenever the job's schedule changes.
-func (j Job) Fingerprint() string {
+func (j JobEntry) Fingerprint() string {
 	if j.Disabled {
 		return Disabled
 	}
 	return j.Schedule + j.Due + " " + j.TimeZone
 }
 
-// ParseFingerprint returns the schedule of a stored [Job.Fingerprint]. Released observers store nothing
+// ParseFingerprint returns the schedule of a stored [JobEntry.Fingerprint]. Released observers store nothing
 // else about a schedule, so the format cannot change. The result is never due if the schedule is
 // disabled or invalid.
 func ParseFingerprint(fingerprint string) schedule.Schedule {

@@ -107,7 +107,7 @@ func TestRetryWindow(t *testing.T) {
 		}
 		// The standalone CloudFormation template passes the timeout, retries and maximum age
 		// instead of Takes. They must give the same result.
-		parts := overdue.Job{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
+		parts := overdue.JobEntry{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
 		if got, err := parts.Watch(); err != nil || got.Grace != c.want {
 			t.Errorf("%s, from raw settings: %s (%v), want %s", name, got.Grace, err, c.want)
 		}
@@ -202,7 +202,7 @@ func TestParseAlertAfter(t *testing.T) {
 }
 
 func TestWatchRejectsIncompleteJob(t *testing.T) {
-	for _, j := range []overdue.Job{{}, {Name: "report"}, {Name: "report", Takes: 60, Schedule: "daily"}, {Name: "report", Takes: 60}} {
+	for _, j := range []overdue.JobEntry{{}, {Name: "report"}, {Name: "report", Takes: 60, Schedule: "daily"}, {Name: "report", Takes: 60}} {
 		if _, err := j.Watch(); err == nil {
 			t.Errorf("%+v: got nil, want an error", j)
 		}

@@ -33,9 +33,9 @@ func (s State) String() string { return cmp.Or(string(s), "recovered") }
 
 // Record is a job and its last reported health. Fields may be added but never changed.
 type Record struct {
-	Job    overdue.Job `json:"job"`
-	State  State       `json:"state,omitempty"`
-	Reason string      `json:"reason,omitempty"`
+	Job    overdue.JobEntry `json:"job"`
+	State  State            `json:"state,omitempty"`
+	Reason string           `json:"reason,omitempty"`
 
 	// The times are in Unix milliseconds. LastRun is when a run last completed, and LastTick is the
 	// last completed tick. Both date from the latest poll that found a problem.

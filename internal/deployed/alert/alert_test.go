@@ -28,7 +28,7 @@ func TestNextReportsChanges(t *testing.T) {
 		"paused":                        "paused+disabled Failing paused+tick Quiet",
 		"failed read":                   "Incomplete+failing incomplete+tick Quiet",
 	} {
-		r, now, lock := Record{Job: overdue.Job{Name: "job", Schedule: "rate(1 minute)"}}, start, control.State{}
+		r, now, lock := Record{Job: overdue.JobEntry{Name: "job", Schedule: "rate(1 minute)"}}, start, control.State{}
 		for i, poll := range strings.Fields(script) {
 			now = now.Add(overdue.Every)
 			var o Observation

@@ -17,7 +17,7 @@ func FuzzEventIsSafeInInputTransformer(f *testing.F) {
 	f.Add("-a\"b\\c\n'", "\xff\xfe")
 	f.Add(strings.Repeat("ü", 1000), strings.Repeat("\x01é", 50_000))
 	f.Fuzz(func(t *testing.T, name, reason string) {
-		e := Origin{Topic: Topic{Command: "solotick"}}.event(Record{Job: overdue.Job{Name: name}, State: Failing, Reason: reason}, Trigger, "", time.Now())
+		e := Origin{Topic: Topic{Command: "solotick"}}.event(Record{Job: overdue.JobEntry{Name: name}, State: Failing, Reason: reason}, Trigger, "", time.Now())
 		for _, field := range []string{e.Summary, e.Command, e.Key, e.State, e.Runbook} {
 			var got string
 			if err := json.Unmarshal([]byte(`"`+field+`"`), &got); err != nil || got != field {
@@ -48,7 +48,7 @@ func TestEventKeySeparatesJobsAndObservers(t *testing.T) {
 	for i := range 16 {
 		o := Origin{Scope: fmt.Sprint(i & 1)}
 		o.Home.AccountID, o.Home.Region = fmt.Sprint(i&2), fmt.Sprint(i&4)
-		keys[o.event(Record{Job: overdue.Job{Name: fmt.Sprint(i & 8), Label: "report"}}, Trigger, "", time.Now()).Key] = true
+		keys[o.event(Record{Job: overdue.JobEntry{Name: fmt.Sprint(i & 8), Label: "report"}}, Trigger, "", time.Now()).Key] = true
 	}
 	if len(keys) != 16 {
 		t.Errorf("keys %v", keys)
@@ -57,7 +57,7 @@ func TestEventKeySeparatesJobsAndObservers(t *testing.T) {
 
 func TestBacklogKeepsNewestProblemAndNotices(t *testing.T) {
 	var in Incident
-	r, now := Record{Job: overdue.Job{Name: "report"}}, time.Now()
+	r, now := Record{Job: overdue.JobEntry{Name: "report"}}, time.Now()
 	apply := func(next Record) {
 		now = now.Add(time.Minute)
 		in, _ = Origin{}.Apply(in, Update{Before: r, After: next, Alerts: true, At: now})
@@ -77,7 +77,7 @@ func TestBacklogKeepsNewestProblemAndNotices(t *testing.T) {
 
 // If SNS never accepted the failure, the job's own record has no recovery.
 func TestIncidentResolvesWhileMissedTicksArePending(t *testing.T) {
-	healthy, now := Record{Job: overdue.Job{Name: "report", Schedule: "rate(1 hour)"}}, time.Now()
+	healthy, now := Record{Job: overdue.JobEntry{Name: "report", Schedule: "rate(1 hour)"}}, time.Now()
 	in, _ := Origin{}.Apply(Incident{}, Update{Before: healthy, After: Record{Job: healthy.Job, State: Failing}, Alerts: true, At: now})
 	var o Observation
 	o.Lock.Tick, o.MissedPending = now, true
@@ -87,7 +87,7 @@ func TestIncidentResolvesWhileMissedTicksArePending(t *testing.T) {
 }
 
 func TestStaleCheckDoesNotChangeIncident(t *testing.T) {
-	failing, now := Record{Job: overdue.Job{Name: "report"}, State: Failing}, time.Now()
+	failing, now := Record{Job: overdue.JobEntry{Name: "report"}, State: Failing}, time.Now()
 	in, _ := Origin{}.Apply(Incident{}, Update{Before: failing, After: Record{Job: failing.Job}, Alerts: true, At: now})
 	if got, changed := (Origin{}).Apply(in, Update{Before: failing, After: failing, At: now.Add(-time.Second)}); changed {
 		t.Errorf("%+v", got)

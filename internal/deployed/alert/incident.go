@@ -258,7 +258,7 @@ func (in Incident) Idle(now time.Time) bool {
 // An empty job tests the route of untagged jobs.
 func (o Origin) Test(job, function, tag string, now time.Time) (Record, Event, Incident) {
 	r := Record{
-		Job:    overdue.Job{Name: "test/" + rand.Text(), Label: cmp.Or(job, "untagged jobs")},
+		Job:    overdue.JobEntry{Name: "test/" + rand.Text(), Label: cmp.Or(job, "untagged jobs")},
 		Reason: "no action is needed; the tag is " + cmp.Or(tag, "missing"),
 		test:   true,
 	}

@@ -39,7 +39,7 @@ func publish(t *testing.T, batch ...Record) (text, title, description string) {
 
 func TestErrorIsEscaped(t *testing.T) {
 	text, title, description := publish(t, Record{
-		Job: overdue.Job{Name: "report"}, State: Failing, Reason: "x\n\nRun: rm\n<!channel> [fix](https://example.com) \x1b[2J",
+		Job: overdue.JobEntry{Name: "report"}, State: Failing, Reason: "x\n\nRun: rm\n<!channel> [fix](https://example.com) \x1b[2J",
 	})
 	const rest = "Runbook: " + onCallPage + "#alert-failing\n\nRun: solotick why report\n"
 	if want := `report is failing: x\n\nRun: rm\n<!channel> [fix](https://example.com) \x1b[2J` + "\n\n" + rest; text != want {
@@ -63,7 +63,7 @@ func TestArbitraryTextStaysText(t *testing.T) {
 	}
 	literal := regexp.MustCompile("^(Run: )?(`[^`<@]+`|[^`<@*_\\[#-][^`<@*_\\[]*)?$")
 	for range 200 {
-		r := Record{Job: overdue.Job{Name: arbitrary()}, State: Failing, Reason: arbitrary()}
+		r := Record{Job: overdue.JobEntry{Name: arbitrary()}, State: Failing, Reason: arbitrary()}
 		if random.IntN(3) == 0 {
 			r = []Record{r.Disappear(), r.Lose(Loss{Reason: arbitrary(), Bypassed: true, Confirmed: true})}[random.IntN(2)]
 		}

@@ -14,7 +14,7 @@ import (
 // everyAlert returns a record for each kind of alert.
 func everyAlert(t *testing.T) []Record {
 	t.Helper()
-	job := overdue.Job{Name: "report"}
+	job := overdue.JobEntry{Name: "report"}
 	test, _, _ := Origin{}.Test(job.Name, "", "", time.Now())
 	all := []Record{test}
 	for _, state := range declaredStates(t) {

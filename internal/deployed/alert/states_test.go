@@ -55,7 +55,7 @@ func TestEveryStateHasPlaceInSummary(t *testing.T) {
 func TestSummaryNamesJobsInAnyState(t *testing.T) {
 	var batch []Record
 	for i, state := range append(declaredStates(t), "of a later release") {
-		batch = append(batch, Record{Job: overdue.Job{Name: fmt.Sprintf("job-%02d", i)}, State: state})
+		batch = append(batch, Record{Job: overdue.JobEntry{Name: fmt.Sprintf("job-%02d", i)}, State: state})
 	}
 	text, _, _ := publish(t, batch...)
 	for _, r := range batch {

@@ -29,7 +29,7 @@ func TestAlertsKeepTheirWordsAndOrder(t *testing.T) {
 		"report recovered|recovered|recovered",
 		"test alert for report|test|test",
 	}
-	job := overdue.Job{Name: "report"}
+	job := overdue.JobEntry{Name: "report"}
 	all := append(everyAlert(t), Record{Job: job, State: "a later state"})
 	var got []string
 	add := func(r Record) {

@@ -15,9 +15,9 @@ const LostKey = "ALERT#" + installation.Observer + "#lost"
 // Lost is a job of the installation that has lost its trigger or its lock. Fields may be added but
 // never changed.
 type Lost struct {
-	Entry    overdue.Job `json:"entry"`
-	Reason   string      `json:"reason"`
-	Bypassed bool        `json:"bypassed,omitempty"`
+	Entry    overdue.JobEntry `json:"entry"`
+	Reason   string           `json:"reason"`
+	Bypassed bool             `json:"bypassed,omitempty"`
 }
 
 // FromLost describes a lost job.

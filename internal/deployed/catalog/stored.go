@@ -13,11 +13,11 @@ import (
 // may be added but never changed.
 type Stored struct {
 	manifest.Job
-	Trigger          *trigger.Source `json:"trigger,omitempty"` // nil only in an invalid item
-	Entry            overdue.Job     `json:"entry"`
-	Deployed         time.Time       `json:"deployed,omitzero"`
-	Modified         time.Time       `json:"modified,omitzero"`
-	MayIgnoreWrapper bool            `json:"may_ignore_wrapper,omitempty"`
+	Trigger          *trigger.Source  `json:"trigger,omitempty"` // nil only in an invalid item
+	Entry            overdue.JobEntry `json:"entry"`
+	Deployed         time.Time        `json:"deployed,omitzero"`
+	Modified         time.Time        `json:"modified,omitzero"`
+	MayIgnoreWrapper bool             `json:"may_ignore_wrapper,omitempty"`
 }
 
 // Stored is the inverse of [FromStored].

@@ -30,7 +30,7 @@ func QueuedTick(lock control.State) time.Time {
 	return lock.Pending
 }
 
-// LastSeenFingerprint returns the [overdue.Job.Fingerprint] of the job's schedule at the observer's last check.
+// LastSeenFingerprint returns the [overdue.JobEntry.Fingerprint] of the job's schedule at the observer's last check.
 // It is empty if the job is not [Monitored].
 func LastSeenFingerprint(w history.Watched) string { return w.Rhythm }
 

@@ -35,11 +35,11 @@ type monitored struct {
 }
 
 // monitor enables alerts for the given jobs, or for discovered jobs if there are none.
-func (w *world) monitor(a *accounttest.Account, jobs ...overdue.Job) *monitored {
+func (w *world) monitor(a *accounttest.Account, jobs ...overdue.JobEntry) *monitored {
 	w.Helper()
 	env := map[string]string{installation.TopicVariable: "topic", installation.CommandVariable: "solotick --region us-east-1"}
 	if jobs == nil {
-		env[installation.LayerVariable], jobs = "layer", []overdue.Job{}
+		env[installation.LayerVariable], jobs = "layer", []overdue.JobEntry{}
 	}
 	input, err := json.Marshal(map[string]any{"overdue": jobs})
 	if err != nil {
@@ -223,7 +223,7 @@ func TestConcurrentPollsSendOneAlert(t *testing.T) {
 	for _, offset := range []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond} {
 		inWorld(t, func(w *world) {
 			a, spec := hourlyReport()
-			m := w.monitor(a, overdue.Job{Name: spec.Name, Schedule: "rate(1 hour)", Takes: 60})
+			m := w.monitor(a, overdue.JobEntry{Name: spec.Name, Schedule: "rate(1 hour)", Takes: 60})
 			m.run(spec, time.Now(), errors.New("disk full"))
 			a.Latency = time.Second
 			var polls sync.WaitGroup
@@ -248,7 +248,7 @@ func TestStalePollDoesNotRepeatAlert(t *testing.T) {
 		j := overdue.NewJob(weekly, 0, false)
 		m := w.monitor(accounttest.New(), j)
 		m.run(weekly, time.Now(), errors.New("disk full"))
-		stale, err := w.o.startCheck(w.Context(), overdue.Input{Jobs: []overdue.Job{j}})
+		stale, err := w.o.startCheck(w.Context(), overdue.Input{Jobs: []overdue.JobEntry{j}})
 		stale.full, stale.known = true, map[string]alert.Record{}
 		stale.polled = []polledJob{w.o.checkJob(w.Context(), stale, stale.Jobs[0])}
 		m.poll(0, "weekly is failing")

@@ -167,7 +167,7 @@ func (s *longStack) nextMinute() {
 	s.Helper()
 	time.Sleep(overdue.WorkEvery)
 	input, err := json.Marshal(overdue.Input{
-		Jobs:      []overdue.Job{overdue.NewJob(longJob, 0, false), overdue.NewJob(weekly, 0, false)},
+		Jobs:      []overdue.JobEntry{overdue.NewJob(longJob, 0, false), overdue.NewJob(weekly, 0, false)},
 		Schedules: map[string]string{longJob.Name: longJob.Schedule}, Time: time.Now().Format(time.RFC3339),
 	})
 	if err = errors.Join(err, s.send(string(input))); err != nil {

@@ -29,7 +29,7 @@ func TestCheckExaminesOnlyJobsThatMayHaveLostTheirTrigger(t *testing.T) {
 		"first trigger":              {label: "report", jobs: listed("another lock", "rule", "")},
 		"invalid settings":           {label: "report", schedule: rate, jobs: listed("lock", "", "invalid")},
 	} {
-		known := alert.Record{Job: overdue.Job{Name: "lock", Label: c.label, Schedule: c.schedule}}
+		known := alert.Record{Job: overdue.JobEntry{Name: "lock", Label: c.label, Schedule: c.schedule}}
 		poll := check{Listing: Listing{Jobs: c.jobs}, known: map[string]alert.Record{"lock": known}}
 		if got := len(poll.withoutTrigger()) > 0; got != c.examined {
 			t.Errorf("%s: examined is %t, want %t", name, got, c.examined)

@@ -120,7 +120,7 @@ func (w *world) complete(spec job.Spec) {
 // pollJob runs one observer poll and returns the messages logged for the job, except its health.
 func (w *world) pollJob(spec job.Spec, disabled bool) string {
 	w.Helper()
-	input, err := json.Marshal(overdue.Input{Jobs: []overdue.Job{overdue.NewJob(spec, 0, disabled)}, Schedules: map[string]string{spec.Name: spec.Schedule}})
+	input, err := json.Marshal(overdue.Input{Jobs: []overdue.JobEntry{overdue.NewJob(spec, 0, disabled)}, Schedules: map[string]string{spec.Name: spec.Schedule}})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	err := json.Unmarshal(event, &in)
 	// A list such as ["report"] sets err, but is not an error. The switch therefore tests for it first.
 	onlyNames := len(in.Jobs) > 0 && json.Unmarshal(list, &names) == nil
-	lacksSchedule := slices.ContainsFunc(in.Jobs, func(j overdue.Job) bool { return j.Schedule == "" })
+	lacksSchedule := slices.ContainsFunc(in.Jobs, func(j overdue.JobEntry) bool { return j.Schedule == "" })
 	switch {
 	case onlyNames, lacksSchedule:
 		// Older stacks list their jobs without schedules, so the observer cannot tell when a job is

@@ -31,12 +31,12 @@ type routed struct {
 	rule    func(event []byte) // optional
 }
 
-func inRouted(t *testing.T, test func(*routed), jobs ...overdue.Job) {
+func inRouted(t *testing.T, test func(*routed), jobs ...overdue.JobEntry) {
 	t.Helper()
 	inWorld(t, func(w *world) { test(newRouted(w, jobs...)) })
 }
 
-func newRouted(w *world, jobs ...overdue.Job) *routed {
+func newRouted(w *world, jobs ...overdue.JobEntry) *routed {
 	w.Helper()
 	r := &routed{monitored: w.monitor(accounttest.New(), jobs...)}
 	r.account.Cloud.Manifest = func() manifest.Manifest { return manifest.Manifest{Bus: "solotick"} }

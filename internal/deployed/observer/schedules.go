@@ -49,7 +49,7 @@ func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[str
 	ctx, cancel := context.WithTimeout(ctx, schedulesTimeout)
 	defer cancel()
 	failures := make([]error, len(in.Jobs))
-	read := wait.Each(in.Jobs, concurrentChecks, func(i int, j overdue.Job) (state scheduleState) {
+	read := wait.Each(in.Jobs, concurrentChecks, func(i int, j overdue.JobEntry) (state scheduleState) {
 		if name := in.Schedules[j.Name]; name != "" && !j.Disabled {
 			state, failures[i] = readSchedule(ctx, s.schedules, j, name)
 		}
@@ -68,7 +68,7 @@ func (s *stackJobs) readSchedules(ctx context.Context, in overdue.Input) map[str
 // readSchedule returns the state of a job's schedule: removed, outside its dates, enabled or disabled. An enabled
 // schedule counts as firing only if it has the job's expression and time zone. The state is zero, which means
 // unknown, if the schedule was disabled within [deploymentLag], because a deployment may be in progress.
-func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.Job, name string) (scheduleState, error) {
+func readSchedule(ctx context.Context, client *scheduler.Client, j overdue.JobEntry, name string) (scheduleState, error) {
 	out, err := client.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &name})
 	if _, removed := errors.AsType[*types.ResourceNotFoundException](err); removed {
 		return scheduleState{read: true, off: history.TriggerRemoved}, nil

@@ -54,7 +54,7 @@ func (w *world) monitorWeekly(disabled bool) *monitored {
 	w.Helper()
 	j := overdue.NewJob(weekly, 0, disabled)
 	m := w.monitor(accounttest.New(), j)
-	input, err := json.Marshal(overdue.Input{Jobs: []overdue.Job{j}, Schedules: map[string]string{j.Name: j.Schedule}})
+	input, err := json.Marshal(overdue.Input{Jobs: []overdue.JobEntry{j}, Schedules: map[string]string{j.Name: j.Schedule}})
 	if err != nil {
 		w.Fatal(err)
 	}

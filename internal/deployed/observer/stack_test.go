@@ -165,7 +165,7 @@ func (s *stack) scheduleChecks(ctx context.Context) {
 	}
 	for at := time.Now(); sleep(ctx, time.Until(at)+20*time.Second) == nil; at = at.Add(every) {
 		input, _ := json.Marshal(overdue.Input{
-			Jobs: []overdue.Job{overdue.NewJob(s.deployed().spec, 0, false)}, Schedules: map[string]string{jobName: "schedule"}, Time: at.UTC().Format(time.RFC3339),
+			Jobs: []overdue.JobEntry{overdue.NewJob(s.deployed().spec, 0, false)}, Schedules: map[string]string{jobName: "schedule"}, Time: at.UTC().Format(time.RFC3339),
 		})
 		s.running.Go(func() { s.observe(input) }) //nolint:contextcheck // a check finishes even if the schedule ends
 	}

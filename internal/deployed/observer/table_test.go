@@ -31,7 +31,7 @@ func TestOnlyOutageOfWholeTableRaisesItsAlarm(t *testing.T) {
 		"one job's events are rejected": {dynamotest.Fault{Kind: dynamotest.FaultThrottle, Match: ofOneJob}, -1, false},
 	} {
 		amongNeighbors(t, func(s *neighbors) {
-			input, err := json.Marshal(overdue.Input{Jobs: []overdue.Job{}, Time: midnight.Add(time.Duration(c.minute) * time.Minute).Format(time.RFC3339)})
+			input, err := json.Marshal(overdue.Input{Jobs: []overdue.JobEntry{}, Time: midnight.Add(time.Duration(c.minute) * time.Minute).Format(time.RFC3339)})
 			if c.minute < 0 {
 				input, err = runEvent(events.RunEnded{Header: events.Header{Job: "arn:aws:lambda:us-east-1:0:function:plain", RunID: "1", At: midnight}, Outcome: "blocked"})
 			}
