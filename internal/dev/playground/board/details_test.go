@@ -126,7 +126,7 @@ func TestOldestDetailsAreEvicted(t *testing.T) {
 // A job that runs every second must not evict the runs of a daily job.
 func TestInfrequentJobKeepsItsRuns(t *testing.T) {
 	s := newFixture()
-	s.jobs = append(s.jobs, &Job{Name: "rare"})
+	s.jobs = append(s.jobs, &JobView{Name: "rare"})
 	for n := range 2 * maxRuns {
 		function := "job"
 		if n < 3 {

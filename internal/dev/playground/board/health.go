@@ -22,11 +22,11 @@ type Monitoring struct {
 
 // SetMonitoring records a job's monitoring state. It takes effect at the next [Board.SetLock].
 func (b *Board) SetMonitoring(m Monitoring) {
-	b.changeJob(m.Job.Spec.Name, func(j *Job) { j.monitoring = &m })
+	b.changeJob(m.Job.Spec.Name, func(j *JobView) { j.monitoring = &m })
 }
 
 // assess updates a job's state from its lock. The mutex must be held.
-func (b *Board) assess(j *Job, s control.State, now time.Time) {
+func (b *Board) assess(j *JobView, s control.State, now time.Time) {
 	m := *cmp.Or(j.monitoring, &Monitoring{Job: catalog.FromManifest(manifest.Job{Spec: j.spec, Disabled: j.InactiveReason != ""})})
 	// Local ticks do not fire while the playground is closed, so none is late until the observer has
 	// recorded when this session started.
@@ -73,7 +73,7 @@ func (b *Board) report(name string) (health.Report, bool) {
 
 // noteUnrecorded remembers a run that failed before it acquired the lock, such as a function that
 // cannot import its handler. The lock item has no trace of such a run.
-func (j *Job) noteUnrecorded(r *Run) {
+func (j *JobView) noteUnrecorded(r *Run) {
 	switch {
 	case r.Simulated:
 	case r.Acquired == 0 && r.Badge.Kind == "failed":
@@ -83,7 +83,7 @@ func (j *Job) noteUnrecorded(r *Run) {
 	}
 }
 
-func (j *Job) health() Health {
+func (j *JobView) health() Health {
 	r := j.shown
 	r.Failure = cmp.Or(r.Failure, j.unrecorded)
 	return webui.HealthOf(r.Level(), r)

@@ -33,7 +33,7 @@ func (b *Board) noteWait(s control.State) {
 }
 
 // hasNewerToken reports whether a later run has acquired r's lock. The mutex must be held.
-func (b *Board) hasNewerToken(r *Run, j *Job) bool {
+func (b *Board) hasNewerToken(r *Run, j *JobView) bool {
 	if r.Partition == nil {
 		return r.Token < j.Token
 	}

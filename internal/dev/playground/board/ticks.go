@@ -9,7 +9,7 @@ import (
 // AddPastRun adds the tick of a run that ended before the playground started. Add the oldest run
 // first.
 func (b *Board) AddPastRun(r events.RunEnded) {
-	b.changeJob(r.Job, func(j *Job) { j.strip.AddRun(r) })
+	b.changeJob(r.Job, func(j *JobView) { j.strip.AddRun(r) })
 }
 
 // tickOf returns the tick that a run processes, which can differ from the tick in its event.
@@ -23,7 +23,7 @@ func tickOf(r *Run) Tick {
 }
 
 // recentTicks returns the states of a job's recent ticks, newest first. The mutex must be held.
-func (b *Board) recentTicks(j *Job) []Tick {
+func (b *Board) recentTicks(j *JobView) []Tick {
 	var running []Tick
 	for _, p := range b.processes {
 		if r := p.run; p.Job == j.Name && r != nil && r.Tick != 0 && r.Acquired != 0 {
