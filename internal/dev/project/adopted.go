@@ -100,7 +100,7 @@ func (in *input) applyTriggers(c command, o Options) []command {
 }
 
 // keepTriggers returns one job for each schedule of a function that receives its original events.
-func (in *input) keepTriggers(c command, j schema.Job, o Options) (all []command) {
+func (in *input) keepTriggers(c command, j schema.JobSettings, o Options) (all []command) {
 	name, a := c.spec.Name, j.Adoption
 	if a == nil {
 		a = &schema.Adoption{Triggers: []schema.Trigger{{Name: name, Resource: name}}}

@@ -205,7 +205,7 @@ func (in *input) parseCommands(texts []string) (map[string]command, error) {
 
 // mayBePackage reports whether a template's function may be built from a Go package. The inGo
 // argument is true if the project has a Go module or prebuilt binaries.
-func mayBePackage(j schema.Job, inGo bool) bool {
+func mayBePackage(j schema.JobSettings, inGo bool) bool {
 	a := j.Adoption
 	unwrapped := a != nil && !a.Installed
 	return unwrapped && ((inGo && !a.Source) || usesLibrary(goSource(j)))
@@ -213,7 +213,7 @@ func mayBePackage(j schema.Job, inGo bool) bool {
 
 // leaveToPackages removes a template's function from the jobs. If the function's runtime can run
 // Go, [loader.deploy] later matches it with a package.
-func (in *input) leaveToPackages(o Options, name string, j schema.Job) {
+func (in *input) leaveToPackages(o Options, name string, j schema.JobSettings) {
 	runtime := j.Wrapped.Runtime
 	otherLanguage := runtime != "" && !mayBeGo(runtime)
 	unmarkedImage := runtime == "" && j.Adoption.Variables[describe.Spec] == ""
@@ -227,7 +227,7 @@ func (in *input) leaveToPackages(o Options, name string, j schema.Job) {
 }
 
 // deployedCommand returns the command that Lambda would run for a template's function.
-func deployedCommand(name string, j schema.Job) command {
+func deployedCommand(name string, j schema.JobSettings) command {
 	c := command{spec: j.Spec, dir: j.Wrapped.Code, err: j.Wrapped.Err}
 	c.spec.Name = name
 	if j.Wrapped.Built {

@@ -134,7 +134,7 @@ func (l *loader) wrapJobs(p program, f goFunction) (jobs []program) {
 	a := *f.Adoption
 	a.Installed = true
 	f.Adoption = &a
-	l.input.addJob(f.name, f.Job)
+	l.input.addJob(f.name, f.JobSettings)
 	c := command{spec: job.Spec{Name: f.name, Timeout: f.Timeout, MemoryMB: f.MemoryMB}, notes: slices.Concat(f.notes(), l.input.missingNotes(l.Options, f.name))}
 	if f.settings().Name != "" {
 		c.err = fmt.Errorf("invalid %s: remove the name, because solotick.Wrap names its locks after the function", describe.Spec)
@@ -143,7 +143,7 @@ func (l *loader) wrapJobs(p program, f goFunction) (jobs []program) {
 	if f.Wrapped != nil && unmarked && a.Err == nil {
 		c.notes = append(c.notes, f.name+": warning: on AWS, the observer cannot find this function, so it has no alerts: set SOLOTICK_SPEC to '{}'")
 	}
-	for _, c := range l.input.keepTriggers(c, f.Job, l.Options) {
+	for _, c := range l.input.keepTriggers(c, f.JobSettings, l.Options) {
 		jobs = append(jobs, l.as(p, f.name, c.spec, deployment{adopted: c.adopted, notes: c.notes, alone: f.Wrapped == nil}, c.err))
 	}
 	return jobs
@@ -190,7 +190,7 @@ func (l *loader) startJob(p program, f goFunction) program {
 	if l.Lease != 0 { // the description has the value of --lease, which does not apply on AWS
 		spec.Lease = f.settings().Lease
 	}
-	l.input.addJob(spec.Name, f.Job)
+	l.input.addJob(spec.Name, f.JobSettings)
 	warn := func(err error) {
 		if err != nil {
 			d.notes = append(d.notes, fmt.Sprintf("%s: warning: on AWS, runs fail: %v", f.name, err))
@@ -235,9 +235,9 @@ func (l *loader) startJob(p program, f goFunction) program {
 }
 
 // addJob makes a template function's variables apply to the named job.
-func (in *input) addJob(name string, j schema.Job) {
+func (in *input) addJob(name string, j schema.JobSettings) {
 	if in.schema.Jobs == nil {
-		in.schema.Jobs = map[string]schema.Job{}
+		in.schema.Jobs = map[string]schema.JobSettings{}
 	}
 	in.schema.Jobs[name] = j
 }

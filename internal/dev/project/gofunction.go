@@ -14,13 +14,13 @@ import (
 
 // goFunction is a template's scheduled function that may be built from a Go package.
 type goFunction struct {
-	schema.Job
+	schema.JobSettings
 	name string
 	dir  string // directory of the package, or "" if the template does not give it
 }
 
-func newGoFunction(name string, j schema.Job) goFunction {
-	return goFunction{Job: j, name: name, dir: goSource(j)}
+func newGoFunction(name string, j schema.JobSettings) goFunction {
+	return goFunction{JobSettings: j, name: name, dir: goSource(j)}
 }
 
 // mayBeGo reports whether a Lambda runtime can run a Go binary. An image has no runtime.
@@ -29,7 +29,7 @@ func mayBeGo(runtime string) bool {
 }
 
 // goSource returns the directory of the Go package that `sam build` would compile, or "".
-func goSource(j schema.Job) string {
+func goSource(j schema.JobSettings) string {
 	code := j.Wrapped
 	if code.Code == "" || !mayBeGo(code.Runtime) {
 		return ""

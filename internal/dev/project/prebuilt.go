@@ -37,7 +37,7 @@ func prebuilt(parent string) ([]program, error) {
 
 // assumeJob handles a prebuilt binary that started but did not describe a job, for example
 // because it does not call solotick.Start. It names the job after the binary's directory.
-func (p *program) assumeJob(jobs map[string]schema.Job) {
+func (p *program) assumeJob(jobs map[string]schema.JobSettings) {
 	if p.description != nil || !p.started {
 		return
 	}

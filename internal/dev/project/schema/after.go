@@ -38,7 +38,7 @@ func (t template) hasAfter(f function) bool {
 
 // localizeAfter replaces the deployed names in each adopted function's After with the names of the
 // local jobs. A deployed name is a function's name or ARN, with an optional alias and trigger.
-func (t template) localizeAfter(jobs map[string]Job, functions map[string]function) {
+func (t template) localizeAfter(jobs map[string]JobSettings, functions map[string]function) {
 	names := map[string]string{} // by logical ID
 	for name, j := range jobs {
 		if j.Adoption != nil {

@@ -20,7 +20,7 @@ import (
 // Schema is the combined content of one or more files.
 type Schema struct {
 	Tables []dynamodb.CreateTableInput
-	Jobs   map[string]Job // template jobs, by name
+	Jobs   map[string]JobSettings // template jobs, by name
 	// Variables maps environment variable names to table names. It omits a variable that refers
 	// to different tables in different functions.
 	Variables map[string]string
@@ -165,7 +165,7 @@ func (s *Schema) Add(other Schema) error {
 	}
 	for name, j := range other.Jobs {
 		if s.Jobs == nil {
-			s.Jobs = map[string]Job{}
+			s.Jobs = map[string]JobSettings{}
 		}
 		s.Jobs[name] = j
 	}

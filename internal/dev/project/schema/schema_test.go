@@ -94,7 +94,7 @@ func TestReadJobFromTemplate(t *testing.T) {
 	if got := strings.Join(s.Names(), " "); got != "OrdersAAAAAAAA OrdersBBBBBBBB StockTable TFFFFFFFF" {
 		t.Errorf("got the tables %s", got)
 	}
-	jobs := map[string]Job{
+	jobs := map[string]JobSettings{
 		"stock-count": {Tables: map[string]string{"STOCK_TABLE": "StockTable", "ORDERS": "OrdersAAAAAAAA"}, Others: map[string]string{"STREAM": "", "SHOP_URL": "", "QUEUE": "", "JOINED": ""}, Withheld: map[string]string{"SHOP_URL": "https://shop.example.com"}, Timeout: 5 * time.Minute, Schedule: "rate(1 minute)", TimeZone: "UTC"},
 		"news":        {Tables: map[string]string{}, Others: map[string]string{}, Schedule: "rate(1 hour)"},
 	}
@@ -119,7 +119,7 @@ func TestReadWrappedFunction(t *testing.T) {
 		t.Fatal(err)
 	}
 	others, withheld := map[string]string{"SENDER": ""}, map[string]string{"SENDER": "shop@example.com"}
-	want := map[string]Job{
+	want := map[string]JobSettings{
 		"digest": {Tables: map[string]string{}, Others: others, Withheld: withheld, Timeout: time.Minute, Spec: job.Spec{Name: "digest", Lease: 30 * time.Second}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "asset.0ab1", Fence: "dynamodb"}},
 		"export": {Tables: map[string]string{}, Others: others, Withheld: withheld, Timeout: time.Minute, Spec: job.Spec{Name: "export"}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "/src/export"}},
 	}

@@ -104,7 +104,7 @@ func asset(r resource, location any) string {
 
 // job reads a function's timeout and memory size. If the function's SOLOTICK_SPEC variable
 // contains a job name, the result also has the job's settings and code location.
-func (t template) job(id string, f function) (j Job, err error) {
+func (t template) job(id string, f function) (j JobSettings, err error) {
 	if variables := f.Environment.Variables; variables[describe.WrapperVariable] == describe.WrapperPath && variables[describe.Spec] != nil {
 		text, err := t.withJobNames().property(describe.Spec, variables[describe.Spec])
 		if err != nil {
@@ -137,7 +137,7 @@ func (t template) job(id string, f function) (j Job, err error) {
 
 // wrap stores a non-Go function's runtime, handler, code and layers in j.Wrapped. It adds a
 // note to j.Notes for each property that cannot be applied locally.
-func (t template) wrap(j *Job, id string, f function) {
+func (t template) wrap(j *JobSettings, id string, f function) {
 	inline := f.InlineCode
 	if inline == nil {
 		inline = literal[map[string]any](f.Code)["ZipFile"]
@@ -208,7 +208,7 @@ func (t template) untagged(r resource) bool {
 
 // adopt fills in j.Wrapped and j.Adoption for a function that is invoked by its existing rules
 // or schedules.
-func (t template) adopt(j *Job, id string, f function, c *callers) {
+func (t template) adopt(j *JobSettings, id string, f function, c *callers) {
 	t.wrap(j, id, f)
 	variables := f.Environment.Variables
 	a := &Adoption{

@@ -68,7 +68,7 @@ Resources:
 		t.Errorf("got the tables %s: %+v", got, s.Tables)
 	}
 	stage := map[string]string{"STAGE": ""}
-	want := map[string]Job{
+	want := map[string]JobSettings{
 		"nightly-report": {
 			Timeout: time.Minute, MemoryMB: 256,
 			Tables: map[string]string{"ORDERS": "Orders", "STOCK": "stock"}, Settings: map[string]string{"BATCH": "1000000", "RATE": "0.5", "DRY": "false"},

@@ -17,8 +17,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Job holds a template's settings for one job. Unspecified fields are zero.
-type Job struct {
+// JobSettings holds a template's settings for one job. Unspecified fields are zero.
+type JobSettings struct {
 	// Tables maps each environment variable that refers to a table to the table's local name.
 	// Settings holds the variables that are safe to set locally, because their values come from
 	// --parameter or cannot name a production resource.
@@ -130,7 +130,7 @@ func (t template) schema() (Schema, error) {
 		table.TableName = t.simplify(table.TableName)
 		tables[id] = table
 	}
-	s := Schema{Jobs: map[string]Job{}}
+	s := Schema{Jobs: map[string]JobSettings{}}
 	for _, id := range slices.Sorted(maps.Keys(tables)) {
 		table := tables[id].withPrimaryKey()
 		if table.KeySchema == nil {
@@ -151,8 +151,8 @@ func (t template) schema() (Schema, error) {
 }
 
 // jobs returns the jobs by name, and messages about the schedules that it skipped.
-func (t template) jobs(functions map[string]function, schedules map[string]schedule, tableName func(any) string) (map[string]Job, []string, error) {
-	byID, names := map[string]Job{}, map[string]string{}
+func (t template) jobs(functions map[string]function, schedules map[string]schedule, tableName func(any) string) (map[string]JobSettings, []string, error) {
+	byID, names := map[string]JobSettings{}, map[string]string{}
 	for id, f := range functions {
 		j, err := t.job(id, f)
 		if err != nil {
@@ -177,7 +177,7 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 		}
 	}
 	callers, skipped := t.callers(functions)
-	jobs := map[string]Job{}
+	jobs := map[string]JobSettings{}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		j := byID[id]
 		f := functions[id]

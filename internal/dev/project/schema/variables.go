@@ -17,7 +17,7 @@ var harmless = regexp.MustCompile(`^(|-?\d{1,9}(\.\d+)?|(\d{1,5}(\.\d+)?(ms|[smh
 	`(?i:true|false|\d{1,5} ?(second|minute|hour|day|week)s?|trace|debug|info|notice|warn|warning|error|critical|fatal))$`)
 
 // classifyVariables decides which of a function's variables are set locally.
-func (t template) classifyVariables(j *Job, f function, tableName func(any) string) {
+func (t template) classifyVariables(j *JobSettings, f function, tableName func(any) string) {
 	j.Tables = map[string]string{}
 	j.Others = map[string]string{}
 	for property, variable := range map[string]string{"LogFormat": "AWS_LAMBDA_LOG_FORMAT", "ApplicationLogLevel": "AWS_LAMBDA_LOG_LEVEL"} {
@@ -66,7 +66,7 @@ func (t template) environmentSize(variables map[string]any) int {
 
 // variableNotes describes the variables of a function whose local values differ from the template.
 // A table's ARN becomes its name because not every DynamoDB emulator accepts an ARN.
-func variableNotes(f function, j Job) (notes []string) {
+func variableNotes(f function, j JobSettings) (notes []string) {
 	for variable, table := range j.Tables {
 		if value := f.Environment.Variables[variable]; resourceID(value) != "" && arnAttribute.Match(encode(value)) {
 			notes = append(notes, fmt.Sprintf("%s defaults to the table's name instead of its ARN; to pass an ARN, add --env %[1]s=arn:aws:dynamodb:%s:%s:table/%s",
@@ -87,7 +87,7 @@ var arnAttribute = regexp.MustCompile(`\.Arn|,"Arn"`)
 
 // AcceptWithheld implements --template-env. It moves the variables in j.Withheld to
 // j.Settings, so that they are set in local runs.
-func (j *Job) AcceptWithheld() {
+func (j *JobSettings) AcceptWithheld() {
 	for variable, value := range j.Withheld {
 		put(&j.Settings, variable, value)
 		delete(j.Others, variable)
