@@ -27,7 +27,7 @@ func (s *Stack) Adopt(jobs []catalog.Job) (checks []Check) {
 			if !slices.Contains([]string{"lock-role", "least-role", "function"}, c.Name) {
 				continue
 			}
-			c.Job = func(ctx context.Context, s *Stack, j *Job) Finding {
+			c.Job = func(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 				slots <- struct{}{}
 				defer func() { <-slots }()
 				return check(ctx, s, j)
@@ -38,9 +38,9 @@ func (s *Stack) Adopt(jobs []catalog.Job) (checks []Check) {
 	return checks
 }
 
-func adoptedJob(j catalog.Job) *Job {
+func adoptedJob(j catalog.Job) *InspectedJob {
 	j.Logs = "" // its runs work without logs, and operators may lack access to them
-	return &Job{Job: j, role: j.Found.Function.Role, scheduleErr: errNoSchedule}
+	return &InspectedJob{Job: j, role: j.Found.Function.Role, scheduleErr: errNoSchedule}
 }
 
 // verifyAdopted returns a passing ([Held]) finding if the function is safe to invoke as a test. It

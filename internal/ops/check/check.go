@@ -30,9 +30,9 @@ type Check struct {
 	Promise string // short description of the property
 	// Exactly one of Stack and Job is set. Stack runs once, and Job runs once per job.
 	Stack func(context.Context, *Stack) Finding
-	Job   func(context.Context, *Stack, *Job) Finding
+	Job   func(context.Context, *Stack, *InspectedJob) Finding
 	// Applies selects the jobs to check. If it is nil, all jobs are checked.
-	Applies func(*Job) bool
+	Applies func(*InspectedJob) bool
 }
 
 // All returns the checks in report order.

@@ -17,7 +17,7 @@ import (
 
 // qualifiers returns the function versions whose settings can apply to a tick. Lambda Managed
 // Instances run $LATEST.PUBLISHED, which may not inherit the settings of $LATEST.
-func (j *Job) qualifiers() []string {
+func (j *InspectedJob) qualifiers() []string {
 	if j.function != nil && j.function.CapacityProviderConfig != nil {
 		return []string{"$LATEST", "$LATEST.PUBLISHED"}
 	}
@@ -27,7 +27,7 @@ func (j *Job) qualifiers() []string {
 // verifyConfiguration returns a [Held] finding if the function is safe to invoke with a
 // completed tick. A function that lost its wrapper, or that uses another lock, would run its
 // real handler.
-func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
+func (s *Stack) verifyConfiguration(ctx context.Context, j *InspectedJob) Finding {
 	if j.Found != nil {
 		return s.verifyAdopted(ctx, j.Found)
 	}
@@ -66,7 +66,7 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
 }
 
 // compareSpec compares the value of SOLOTICK_SPEC with the manifest.
-func (j *Job) compareSpec(d *differences, text string) {
+func (j *InspectedJob) compareSpec(d *differences, text string) {
 	base := j.Spec // a Go function has its spec compiled in
 	if j.Language != "" {
 		base = job.Spec{Timeout: j.Spec.Timeout}

@@ -21,12 +21,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-func hasFinishWithin(j *Job) bool { return j.Spec.FinishWithin > 0 }
+func hasFinishWithin(j *InspectedJob) bool { return j.Spec.FinishWithin > 0 }
 
 // lockAccess returns the requests to simulate for the job's lock and, if it has partitions, for the
 // lowest and highest possible partition locks. It uses job.MaxPartitions, because an unfinished
 // tick may have started before a deployment reduced Partitions.
-func (s *Stack) lockAccess(j *Job, actions ...string) (all []access) {
+func (s *Stack) lockAccess(j *InspectedJob, actions ...string) (all []access) {
 	names := []string{j.Spec.Name}
 	if j.Spec.Partitions > 0 {
 		names = append(names, job.PartitionLock(j.Spec.Name, 0), job.PartitionLock(j.Spec.Name, job.MaxPartitions-1))
@@ -39,7 +39,7 @@ func (s *Stack) lockAccess(j *Job, actions ...string) (all []access) {
 
 // checkContinues verifies the settings and permissions that the observer needs to invoke the
 // job again.
-func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
+func checkContinues(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	o := j.observer
 	switch {
 	case isPlayground(j.functionErr):
@@ -50,7 +50,7 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 		return readFailed("the observer "+o.Function, o.functionErr, "lambda:GetFunctionConfiguration")
 	}
 	var d differences
-	for _, f := range []*Job{j, o} {
+	for _, f := range []*InspectedJob{j, o} {
 		out, err := s.AWS.Lambda.GetFunctionRecursionConfig(ctx, &lambda.GetFunctionRecursionConfigInput{FunctionName: &f.Function})
 		if err != nil {
 			return d.or(readFailed("the function "+f.Function, err, "lambda:GetFunctionRecursionConfig"))
@@ -64,7 +64,7 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 	d.compare("the observer's "+describe.Manifest, manifest.Path(s.Name), env.Variables[describe.Manifest])
 	d.compare("the observer's SOLOTICK_LOCK_TABLE", s.Manifest.Table.Name, lastPart(env.Variables["SOLOTICK_LOCK_TABLE"]))
 
-	invoke := func(j *Job) access {
+	invoke := func(j *InspectedJob) access {
 		return access{actions: []string{"lambda:InvokeFunction"}, resource: s.arn("lambda", "function:"+j.Function), label: j.Function}
 	}
 	readManifest := access{actions: []string{"ssm:GetParametersByPath"}, resource: s.arn("ssm", "parameter"+manifest.Path(s.Name)), label: "the manifest"}
@@ -95,7 +95,7 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 
 // observerRule verifies the EventBridge rule that triggers the observer as soon as a run ends with
 // work remaining.
-func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
+func (s *Stack) observerRule(ctx context.Context, j *InspectedJob) Finding {
 	name := lastPart(j.ObserverRule)
 	bus := &s.Manifest.Bus
 	if *bus == "" {
@@ -127,7 +127,7 @@ func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
 // observerSchedule verifies the observer's periodic schedule, which lets it resume an unfinished
 // tick after a failed run or a lost event. It also verifies that the observer can read the job's
 // schedule. An older stack passes with a remark in Seen.
-func (s *Stack) observerSchedule(ctx context.Context, j *Job) Finding {
+func (s *Stack) observerSchedule(ctx context.Context, j *InspectedJob) Finding {
 	what := "the schedule " + j.ObserverSchedule
 	out, err := s.AWS.Scheduler.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &j.ObserverSchedule})
 	if err != nil {
@@ -153,4 +153,4 @@ func (s *Stack) observerSchedule(ctx context.Context, j *Job) Finding {
 }
 
 // hasTrigger reports false for a job with After, which only the observer starts.
-func hasTrigger(j *Job) bool { return j.Spec.After == "" }
+func hasTrigger(j *InspectedJob) bool { return j.Spec.After == "" }

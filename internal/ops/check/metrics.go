@@ -56,9 +56,9 @@ type filterResult struct {
 }
 
 // checkFilters tests the metric filters against the job's recent log lines.
-func checkFilters(_ context.Context, _ *Stack, j *Job) Finding { return j.filters().Finding }
+func checkFilters(_ context.Context, _ *Stack, j *InspectedJob) Finding { return j.filters().Finding }
 
-func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
+func (s *Stack) tryFilters(ctx context.Context, j *InspectedJob) filterResult {
 	if j.NoMetrics {
 		return filterResult{Finding: notTried(noMetrics)}
 	}
@@ -109,7 +109,7 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 
 // recentLines returns the job's latest "run ended" log lines. If the check has just invoked the job
 // and no line has arrived yet, it waits up to logTimeout.
-func (s *Stack) recentLines(ctx context.Context, j *Job) (lines []logLine, failed *Finding) {
+func (s *Stack) recentLines(ctx context.Context, j *InspectedJob) (lines []logLine, failed *Finding) {
 	fail := func(f Finding) ([]logLine, *Finding) { return nil, &f }
 	if j.Logs == "" {
 		return fail(notTried("the function's log group is unknown"))
@@ -194,7 +194,7 @@ func isUnknownOperation(err error) bool {
 }
 
 // checkMetric waits for the scheduled test run to appear in the Runs metric.
-func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
+func checkMetric(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	if j.NoMetrics {
 		return notTried(noMetrics)
 	}

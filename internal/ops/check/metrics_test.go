@@ -41,7 +41,7 @@ func TestRecentLinesPollsOnlyForMissingLineOfOwnRun(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 			defer cancel()
-			j := &Job{invoked: func() testRun { return c.run }}
+			j := &InspectedJob{invoked: func() testRun { return c.run }}
 			j.Logs = "/logs/report"
 			s := Stack{AWS: Services{Logs: &c.logs}}
 			s.recentLines(ctx, j)

@@ -41,7 +41,7 @@ type testRun struct {
 func noRun(f Finding) testRun { return testRun{failed: &f} }
 
 // checkFunction invokes the function with a completed tick.
-func checkFunction(_ context.Context, _ *Stack, j *Job) Finding {
+func checkFunction(_ context.Context, _ *Stack, j *InspectedJob) Finding {
 	r := j.invoked()
 	if r.failed != nil {
 		return *r.failed
@@ -53,7 +53,7 @@ func checkFunction(_ context.Context, _ *Stack, j *Job) Finding {
 }
 
 // invoke synchronously invokes the function with the last completed tick.
-func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
+func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 	if f := s.verifyConfiguration(ctx, j); f.Result != Held {
 		return noRun(f)
 	}
@@ -95,7 +95,7 @@ func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
 }
 
 // inputFor returns the event that redelivers a tick.
-func (j *Job) inputFor(tick time.Time) ([]byte, error) {
+func (j *InspectedJob) inputFor(tick time.Time) ([]byte, error) {
 	if j.Found != nil {
 		return j.Found.Payload(events.Tick{Time: tick})
 	}
@@ -107,7 +107,7 @@ func (j *Job) inputFor(tick time.Time) ([]byte, error) {
 }
 
 // checkFires invokes the function through a one-time schedule.
-func checkFires(_ context.Context, _ *Stack, j *Job) Finding {
+func checkFires(_ context.Context, _ *Stack, j *InspectedJob) Finding {
 	r := j.scheduled()
 	if r.failed != nil {
 		return *r.failed
@@ -116,7 +116,7 @@ func checkFires(_ context.Context, _ *Stack, j *Job) Finding {
 }
 
 // fire creates a one-time schedule and waits for the log line of its run.
-func (s *Stack) fire(ctx context.Context, j *Job) testRun {
+func (s *Stack) fire(ctx context.Context, j *InspectedJob) testRun {
 	if s.err != nil {
 		return noRun(s.noScratch())
 	}
@@ -178,7 +178,7 @@ type logLine struct {
 }
 
 // runLines returns the job's "run ended" lines since the given time, oldest first.
-func (s *Stack) runLines(ctx context.Context, j *Job, since time.Time) ([]logLine, error) {
+func (s *Stack) runLines(ctx context.Context, j *InspectedJob, since time.Time) ([]logLine, error) {
 	var all []logLine
 	in := &cloudwatchlogs.FilterLogEventsInput{LogGroupName: &j.Logs, StartTime: aws.Int64(since.UnixMilli()), FilterPattern: aws.String(`"run ended"`)}
 	for pages := cloudwatchlogs.NewFilterLogEventsPaginator(s.AWS.Logs, in); pages.HasMorePages(); {
@@ -198,7 +198,7 @@ func (s *Stack) runLines(ctx context.Context, j *Job, since time.Time) ([]logLin
 
 // checkThaw verifies that the function works after Lambda freezes and reuses its process. It looks
 // for an earlier run in the same log stream as the test run.
-func checkThaw(ctx context.Context, s *Stack, j *Job) Finding {
+func checkThaw(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	second := j.scheduled()
 	if second.failed != nil {
 		return notTried(`runs only if the "fires" check passes`)

@@ -136,7 +136,7 @@ func (s *Stack) remove(ctx context.Context, mayExist func(name string) bool) (le
 }
 
 // scheduleName returns the name of a job's one-time schedule.
-func (s *Stack) scheduleName(j *Job) string {
+func (s *Stack) scheduleName(j *InspectedJob) string {
 	return fmt.Sprintf("%s%x", permission.Prefix, sha256.Sum256([]byte(s.Name+"/"+j.Spec.Name)))[:len(permission.Prefix)+20]
 }
 

@@ -107,7 +107,7 @@ type access struct {
 func leadingKeys(key string) map[string]string { return map[string]string{"dynamodb:LeadingKeys": key} }
 
 // checkLockRole verifies that the role has every permission that a run needs.
-func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
+func checkLockRole(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	all := s.lockAccess(j, "dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem")
 	if bus := s.Manifest.Bus; bus != "" {
 		if !arn.IsARN(bus) {
@@ -126,7 +126,7 @@ func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
 }
 
 // checkLeastRole verifies that the role cannot interfere with other jobs.
-func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
+func checkLeastRole(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	other := permission.Other
 	for _, o := range s.Jobs {
 		if o.Spec.Name != j.Spec.Name {
@@ -147,7 +147,7 @@ func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
 
 // simulationContext returns the condition keys of a real request. The simulator treats omitted
 // keys as absent, so a Region or TLS restriction would deny everything.
-func (s *Stack) simulationContext(j *Job, a access) (entries []iamtypes.ContextEntry) {
+func (s *Stack) simulationContext(j *InspectedJob, a access) (entries []iamtypes.ContextEntry) {
 	add := func(key string, kind iamtypes.ContextKeyTypeEnum, value string) {
 		entries = append(entries, iamtypes.ContextEntry{ContextKeyName: &key, ContextKeyType: kind, ContextKeyValues: []string{value}})
 	}
@@ -165,7 +165,7 @@ func (s *Stack) simulationContext(j *Job, a access) (entries []iamtypes.ContextE
 
 // simulate tests the requests against the job's role in the IAM policy simulator. If allowed is
 // true, IAM must allow every request. Otherwise, IAM must deny every request.
-func (s *Stack) simulate(ctx context.Context, j *Job, all []access, allowed bool) Finding {
+func (s *Stack) simulate(ctx context.Context, j *InspectedJob, all []access, allowed bool) Finding {
 	if j.functionErr != nil {
 		return readFailed("the function "+j.Function, j.functionErr, "lambda:GetFunctionConfiguration")
 	}
@@ -201,7 +201,7 @@ func (s *Stack) simulate(ctx context.Context, j *Job, all []access, allowed bool
 }
 
 // checkSchedule compares the schedule with the job's settings.
-func checkSchedule(_ context.Context, s *Stack, j *Job) Finding {
+func checkSchedule(_ context.Context, s *Stack, j *InspectedJob) Finding {
 	if j.scheduleErr != nil {
 		return readFailed("the schedule "+j.Schedule, j.scheduleErr, "scheduler:GetSchedule")
 	}
@@ -235,7 +235,7 @@ func sameJSON(a, b []byte) bool {
 
 // checkDeadLetters verifies the schedule's dead-letter queue and the function's failure
 // destination.
-func checkDeadLetters(ctx context.Context, s *Stack, j *Job) Finding {
+func checkDeadLetters(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	var d differences
 	for _, url := range []string{j.Failed, j.Undelivered} {
 		_, err := s.AWS.SQS.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []sqstypes.QueueAttributeName{sqstypes.QueueAttributeNameQueueArn}})

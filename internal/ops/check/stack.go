@@ -82,7 +82,7 @@ type Stack struct {
 	Name     string
 	Manifest manifest.Manifest
 	AWS      Services
-	Jobs     []*Job
+	Jobs     []*InspectedJob
 	// AllowSilentAlarms lets an alarm without an action pass. Disabled actions still fail.
 	AllowSilentAlarms bool
 
@@ -95,8 +95,8 @@ type Stack struct {
 	scratch
 }
 
-// Job combines a job's entry in the stack's manifest with the configuration read from AWS.
-type Job struct {
+// InspectedJob combines a job's entry in the stack's manifest with the configuration read from AWS.
+type InspectedJob struct {
 	catalog.Job
 	function    *lambda.GetFunctionConfigurationOutput
 	role        string // the function's role ARN
@@ -104,7 +104,7 @@ type Job struct {
 	schedule    *scheduler.GetScheduleOutput
 	target      schedulertypes.Target
 	scheduleErr error
-	observer    *Job // the observer's function and role; nil unless the job sets FinishWithin
+	observer    *InspectedJob // the observer's function and role; nil unless the job sets FinishWithin
 
 	// These results are computed once and shared between checks.
 	invoked   func() testRun // direct invocation with a completed tick
@@ -134,8 +134,8 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 			s.table = out.Table
 		}
 	})
-	readFunction := func(job manifest.Job) *Job {
-		j := &Job{Job: catalog.FromManifest(job)}
+	readFunction := func(job manifest.Job) *InspectedJob {
+		j := &InspectedJob{Job: catalog.FromManifest(job)}
 		reading.Go(func() {
 			function, err := services.Lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &job.Function})
 			j.functionErr = err
@@ -146,7 +146,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 		})
 		return j
 	}
-	observers := map[string]*Job{}
+	observers := map[string]*InspectedJob{}
 	for _, job := range m.Jobs {
 		if job.Observer != "" && observers[job.Observer] == nil {
 			observers[job.Observer] = readFunction(manifest.Job{Function: job.Observer})
