@@ -52,7 +52,7 @@ func (a account) wantUI(job, cause string) {
 	get("job?name="+url.QueryEscape(job), &panel)
 	a.check(errors.Join(cmd.Process.Signal(os.Interrupt), cmd.Wait()))
 
-	var row ui.Job
+	var row ui.Row
 	for _, j := range view.Jobs {
 		if j.Name == job {
 			row = j

@@ -250,7 +250,7 @@ func largeView(n int) ui.View {
 	now := time.Now()
 	view := ui.View{Name: "solotick", Region: "us-east-1", Now: now.UnixMilli(), Read: now.UnixMilli(), Every: time.Hour.Milliseconds()}
 	for i := range n {
-		j := ui.Job{Name: fmt.Sprint("job-", i), Schedule: simulation.Hourly, Next: now.Add(time.Hour).UnixMilli()}
+		j := ui.Row{Name: fmt.Sprint("job-", i), Schedule: simulation.Hourly, Next: now.Add(time.Hour).UnixMilli()}
 		j.Health.Badge = webui.Badge{Kind: "done", Symbol: "✓", Text: "healthy"}
 		j.Last = &ui.Ended{At: now.UnixMilli(), Badge: webui.BadgeOf("completed")}
 		for age := range 20 {

@@ -32,7 +32,7 @@ type View struct {
 	Read    int64    `json:"read"`  // when the reading of Jobs began
 	Every   int64    `json:"every"` // milliseconds between readings
 	Error   string   `json:"error"` // why Jobs is out of date
-	Jobs    []Job    `json:"jobs,omitempty"`
+	Jobs    []Row    `json:"jobs,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 }
 

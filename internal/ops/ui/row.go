@@ -31,8 +31,8 @@ const (
 	noResult = "no_result"
 )
 
-// Job is a row of the list.
-type Job struct {
+// Row is a row of the list.
+type Row struct {
 	Name     string       `json:"name"`
 	Language string       `json:"language"`
 	Schedule string       `json:"schedule"`
@@ -132,9 +132,9 @@ func lastActivity(j status.Status) (last time.Time) {
 	return last
 }
 
-func rowOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time, text func(string) string) Job {
+func rowOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time, text func(string) string) Row {
 	level, report := s.Assessment()
-	row := Job{
+	row := Row{
 		Name: j.Name(), Language: s.Language, Schedule: j.Spec.Schedule, TimeZone: j.Spec.TimeZone,
 		After: strings.Join(j.Upstream(), " and "), Next: webui.Millis(s.Next), Health: webui.HealthOf(level, report),
 	}
