@@ -215,7 +215,9 @@ func TestLockGuideProject(t *testing.T) {
 		t.Fatal(err)
 	}
 	u := newUser(t, nil)
-	u.sh(strings.ReplaceAll(readme.Block(t, guide, "commands: module"), "CLONE", shell.Line(clone)))
+	for _, block := range []string{"commands: module", "commands: constructs"} {
+		u.sh(strings.ReplaceAll(readme.Block(t, guide, block), "CLONE", shell.Line(clone)))
+	}
 	for program, page := range map[string]string{"localdb": guide, "credit": guide, "infra": guide, "sweeper": "../../../docs/election.md"} {
 		u.sh("mkdir " + program)
 		path := program + "/main.go"
