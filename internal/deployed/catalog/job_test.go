@@ -74,7 +74,7 @@ func TestEverySettingSurvivesEachConversion(t *testing.T) {
 			convert: func(s job.Spec) job.Spec { return discover(t, s).Spec },
 			unused:  "Name After Retries", // lock names replace the names, and Lambda decides on retries
 		},
-		"overdue.NewJob and overdue.Job.Spec": {
+		"overdue.NewJob and overdue.JobEntry.Spec": {
 			convert: func(s job.Spec) job.Spec {
 				j, err := catalog.FromEntry(throughJSON(t, catalog.FromManifest(manifest.Job{Spec: s}).Entry()))
 				if err != nil {

@@ -31,7 +31,7 @@ const (
 	noResult = "no_result"
 )
 
-// Row is a row of the list.
+// Row describes one job in the list.
 type Row struct {
 	Name     string       `json:"name"`
 	Language string       `json:"language"`
