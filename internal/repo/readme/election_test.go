@@ -73,6 +73,7 @@ func TestElectionSample(t *testing.T) {
 
 // serve starts a DynamoDB without tables, and returns its address.
 func serve(t *testing.T) (*dynamotest.DB, string) {
+	t.Helper()
 	db := dynamotest.New()
 	server := httptest.NewServer(db)
 	t.Cleanup(server.Close)
