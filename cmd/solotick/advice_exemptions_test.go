@@ -1,6 +1,6 @@
 package main
 
-// This file has the exemptions of TestAdviceProperties. docs/guarantees.md states each of them.
+// This file has the exemptions of TestAdviceProperties. docs/guarantees.md or docs/limits.md states each of them.
 
 import (
 	"slices"
