@@ -40,6 +40,7 @@ type Account struct {
 
 	Layer      string         // the value of the layer's SSM parameter; empty if it does not exist
 	Deny       string         // an API operation that fails with an access error
+	Hang       string         // an API operation that never responds
 	Quota      map[string]int // requests per second by service; the default is unlimited
 	Latency    time.Duration
 	ClockAhead time.Duration // added to the time in the Date header of each response

@@ -79,6 +79,10 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Date", time.Now().Add(a.ClockAhead).UTC().Format(http.TimeFormat))
 	}
 	service, operation := a.route(r)
+	if a.Hang != "" && operation == a.Hang {
+		<-r.Context().Done()
+		return
+	}
 	if !a.admit(w, r, service, operation) {
 		return
 	}

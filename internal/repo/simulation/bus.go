@@ -74,7 +74,9 @@ func (s *Installation) onEvent(event []byte) {
 		return
 	}
 	for range s.copies(event) {
-		s.sendToObserver(event, s.latency)
+		for _, delay := range s.delays(event, s.latency) {
+			s.sendToObserver(event, delay)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"testing/synctest"
 	"time"
 
@@ -52,10 +53,10 @@ func (s *Installation) runClock() {
 			}
 		}
 		s.mu.Lock()
-		period := s.Checks.period(minute.Sub(s.lastActive))
+		period := cmp.Or(s.CheckEvery, s.Checks.period(minute.Sub(s.lastActive)))
 		s.mu.Unlock()
 		if minute.Truncate(period).Equal(minute) {
-			s.sendToObserver(checkEvent(minute), checkSecond)
+			s.sendToObserver(s.checkEvent(minute), checkSecond)
 		}
 	}
 }
@@ -123,6 +124,16 @@ func (s *Installation) finish() {
 	if s.inFlight == 0 {
 		s.settled.Broadcast()
 	}
+}
+
+// delays returns the delay of each copy of an event or an asynchronous invocation.
+func (s *Installation) delays(payload []byte, usual time.Duration) []time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.Transit == nil {
+		return []time.Duration{usual}
+	}
+	return s.Transit(payload)
 }
 
 // async calls attempt after a delay, and retries it as Lambda retries an asynchronous invocation.

@@ -61,8 +61,10 @@ type Function struct {
 	// Work, if set, replaces the handler's effects and faults. Its run is nil if it has no lock. It can
 	// return [ErrKilled].
 	Work singleton.Work
-	// Final, if set, is the final handler of a GoStart function.
+	// Final, if set, is the final handler of a GoStart function or of a stack's job.
 	Final singleton.Work
+	// Options are further options for the runs of a stack's job.
+	Options []singleton.Option
 	// Response is the JSON response of an adopted handler. The default is null.
 	Response string
 

@@ -137,7 +137,10 @@ func (s *Installation) Invoke(target string, payload []byte) Invocation {
 func (s *Installation) Send(target string, payload []byte, delay time.Duration) (requestID string) {
 	requestID = rand.Text()
 	v, found := s.version(target)
-	if found {
+	if !found {
+		return requestID
+	}
+	for _, delay := range s.delays(payload, delay) {
 		s.async(delay, v.retries, func() bool { return s.invoke(target, requestID, payload).Err == nil })
 	}
 	return requestID
@@ -158,6 +161,9 @@ func (s *Installation) invoke(target, requestID string, payload []byte) Invocati
 	s.mu.Lock()
 	behavior := *f
 	s.mu.Unlock()
+	if j, inStack := s.stackJob(target); inStack {
+		return s.invokeJob(j, behavior, payload)
+	}
 	if behavior.Crashes {
 		return Invocation{Err: errors.New("Runtime.ImportModuleError: no module named requests")}
 	}

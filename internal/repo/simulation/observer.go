@@ -3,7 +3,6 @@ package simulation
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -39,22 +38,18 @@ func (s *Installation) RestartObserver() {
 	s.Observer = o
 }
 
-func checkEvent(scheduled time.Time) []byte {
-	return fmt.Appendf(nil, `{"overdue":[],"time":%q}`, scheduled.UTC().Format(time.RFC3339))
-}
-
 // Check runs a full check now, and returns the observer's error.
-func (s *Installation) Check() error { return s.serve([]byte(`{"overdue":[]}`)) }
+func (s *Installation) Check() error { return s.serve(s.checkEvent(time.Time{})) }
 
 // CheckUnfinished runs the check of unfinished ticks now, which the observer's schedule requests in nine of
 // ten minutes. The observer logs the errors of such a check instead of returning them.
 func (s *Installation) CheckUnfinished() {
 	s.Helper()
-	s.Must(s.serve(checkEvent(time.Now().Truncate(overdue.Every).Add(overdue.WorkEvery))))
+	s.Must(s.serve(s.checkEvent(time.Now().Truncate(overdue.Every).Add(overdue.WorkEvery))))
 }
 
 // SendCheck sends the event of the observer's schedule for the current minute, with Lambda's retries.
-func (s *Installation) SendCheck() { s.sendToObserver(checkEvent(time.Now()), 0) }
+func (s *Installation) SendCheck() { s.sendToObserver(s.checkEvent(time.Now()), 0) }
 
 func (s *Installation) sendToObserver(event []byte, delay time.Duration) {
 	s.async(delay, lambdaRetries, func() bool { return s.serve(event) == nil })

@@ -8,7 +8,10 @@
 //
 // The [accounttest.Account] is the only record of functions and triggers, so a test can change any
 // detail there. Change it, and any exported field, only from the test's goroutine and after Pass,
-// Until or Settle has returned.
+// Until or Settle has returned. Elsewhere, use [Installation.Edit] or [accounttest.Account.Edit].
+//
+// With [Options.Stack], the simulation runs a stack's observer and jobs instead. A test can kill or stall
+// each [Process] of those jobs.
 //
 // The simulation has no wrapper process, no IAM policies and no limit on concurrency.
 package simulation
@@ -59,6 +62,9 @@ type Options struct {
 	// Manual stops the triggers and the observer's schedule from firing. The test calls
 	// [Installation.Fire] and [Installation.Check] instead, and nothing has latency.
 	Manual bool
+	// Stack simulates a stack with shared monitoring instead of `solotick install`. Its observer discovers
+	// nothing, and checks the jobs of [Installation.DeployJob].
+	Stack bool
 	// CLI runs a command line and returns its exit code. Only the tests of cmd/solotick can supply it.
 	CLI func(ctx context.Context, args []string, terminal Terminal) int
 }
@@ -79,6 +85,11 @@ type Installation struct {
 
 	// Checks selects how often the observer's schedule fires.
 	Checks Cadence
+	// CheckEvery, if set, is a fixed time between checks. It overrides Checks.
+	CheckEvery time.Duration
+	// OmitSchedules removes the names of a stack's schedules from the observer's input, as in early
+	// releases. The observer then reads no schedule.
+	OmitSchedules bool
 	// RuleSecond is the time from a due time to the trigger's invocation. It is part of a rule's
 	// tick, but not of a schedule's. The default is 7 seconds.
 	RuleSecond time.Duration
@@ -87,6 +98,9 @@ type Installation struct {
 	// Copies returns how often the bus delivers an event to the observer. If it is nil, the bus
 	// delivers each event once.
 	Copies func(events.Detail) int
+	// Transit, if set, returns the delay of each copy of an event or an asynchronous invocation. It overrides
+	// every other delay, except that of a check. Calls do not overlap, and must not use the installation.
+	Transit func(payload []byte) []time.Duration
 	// HoldEvents makes the bus keep events in Held, until [Installation.DeliverHeld].
 	HoldEvents bool
 	Held       [][]byte
@@ -113,6 +127,8 @@ type Installation struct {
 	settled     *sync.Cond // signals that inFlight is 0
 	lastActive  time.Time  // the latest due time or action of the test
 	functions   map[string]*Function
+	jobs        []manifest.Job // of the stack
+	processes   []*Process
 	idle        map[string][]*environment // by variables
 	running     int                       // handlers
 	peak        int
@@ -177,9 +193,9 @@ func newInstallation(ctx context.Context, t *testing.T, options Options) *Instal
 	s.Account.Cloud.Stack = installation.Name
 	s.Account.Cloud.Lambda = lambdaService{s}
 	s.Account.Cloud.Rule = s.onEvent
-	s.Account.Cloud.Manifest = func() manifest.Manifest {
-		table := manifest.Table{Name: installation.Name, PartitionKey: "pk", SortKey: "sk"}
-		return manifest.Manifest{Table: table, Bus: installation.Name}
+	s.Account.Cloud.Manifest = s.manifest
+	if options.Stack {
+		s.becomeStack()
 	}
 
 	s.client = s.DB.Client()
@@ -198,6 +214,14 @@ func (s *Installation) Must(err error) {
 	if err != nil {
 		s.Fatalf("at %s: %v", timestamp(), err)
 	}
+}
+
+// Edit calls edit while the simulation does not read the exported fields of the installation and its
+// functions. The function must not call the installation's methods.
+func (s *Installation) Edit(edit func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	edit()
 }
 
 // TableOutage makes DynamoDB throttle every request until end is called. For other faults, use

@@ -1,0 +1,185 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Process serves one invocation of a stack's job. A test can kill or stall it at any time, from any
+// goroutine.
+type Process struct {
+	Job     string
+	Tick    events.Tick
+	Arrived time.Time
+
+	s            *Installation
+	mu           sync.Mutex
+	dead, ended  bool
+	stalledUntil time.Time // zero if it has never stalled
+}
+
+type processKey struct{}
+
+// ProcessOf returns the process of a handler's context, or nil if the job is not a stack's.
+func ProcessOf(ctx context.Context) *Process {
+	p, _ := ctx.Value(processKey{}).(*Process)
+	return p
+}
+
+// Processes returns the processes so far, oldest first.
+func (s *Installation) Processes() []*Process {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.processes)
+}
+
+// invokeJob runs a stack's job in a new process, and waits for its result or its timeout.
+func (s *Installation) invokeJob(j manifest.Job, f Function, payload []byte) Invocation {
+	p := &Process{s: s, Job: j.Spec.Name, Arrived: time.Now()}
+	p.Tick, _ = events.Decode(payload, p.Arrived) // the run reports an invalid event
+	s.mu.Lock()
+	s.processes = append(s.processes, p)
+	s.mu.Unlock()
+
+	timeout := cmp.Or(j.Spec.Timeout, job.DefaultTimeout)
+	result := make(chan Invocation, 1)
+	s.workers.Go(func() {
+		ctx, cancel := context.WithTimeout(context.WithValue(s.ctx, processKey{}, p), timeout)
+		defer cancel()
+		var out Invocation
+		out.Result, out.Err = p.run(ctx, j.Spec, f, payload)
+		s.Note("invocation of %s at %s, %s: %s %v", p.Job, p.Arrived.UTC().Format(time.TimeOnly), payload, out.Result.Outcome, out.Err)
+		result <- out
+	})
+	timer := time.NewTimer(timeout + time.Second)
+	defer timer.Stop()
+	select {
+	case out := <-result:
+		return out
+	case <-timer.C:
+		return Invocation{Err: errors.New("Sandbox.Timedout")}
+	}
+}
+
+func (p *Process) run(ctx context.Context, spec job.Spec, f Function, payload []byte) (_ singleton.Result, err error) {
+	defer func() {
+		if v := recover(); v != nil { // a run panics if its handler does not return in time
+			err = fmt.Errorf("panic: %v", v)
+			p.exit()
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.ended = true
+	}()
+	if f.Crashes {
+		return singleton.Result{}, errors.New("Runtime.ExitError")
+	}
+	locks, err := lockkit.New(p.s.DB.Client(func(o *dynamodb.Options) { o.HTTPClient = p }), installation.Name)
+	if err != nil {
+		return singleton.Result{}, err
+	}
+	options := append([]singleton.Option{singleton.WithPublisher(p), singleton.WithFinal(f.Final)}, f.Options...)
+	return singleton.Handler(locks, spec, f.Work, options...)(ctx, payload)
+}
+
+// Kill blocks the process's requests until the test ends, so that its error handling has no effect.
+func (p *Process) Kill() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dead = true
+}
+
+// Stall delays the process's requests. They arrive even if the function has timed out.
+func (p *Process) Stall(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stalledUntil = time.Now().Add(d)
+}
+
+// exit ends the process after a panic. The requests of a stalled process arrive first.
+func (p *Process) exit() {
+	_, stalledUntil := p.state()
+	if left := time.Until(stalledUntil); left >= 0 {
+		time.AfterFunc(left+time.Millisecond, p.Kill)
+	} else {
+		p.Kill()
+	}
+}
+
+func (p *Process) state() (dead bool, stalledUntil time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.dead, p.stalledUntil
+}
+
+// Halted reports whether the process was killed or has ever stalled. It then publishes no more events.
+func (p *Process) Halted() bool {
+	dead, stalledUntil := p.state()
+	return dead || !stalledUntil.IsZero()
+}
+
+// Ended reports whether the run has returned or panicked.
+func (p *Process) Ended() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.ended
+}
+
+// Publish implements [singleton.Publisher].
+func (p *Process) Publish(ctx context.Context, details ...events.Detail) error {
+	if p.Halted() {
+		return nil
+	}
+	return p.s.Publish(ctx, details...)
+}
+
+// Do passes a request to DynamoDB. The request and its response wait while the process is stalled or dead.
+func (p *Process) Do(r *http.Request) (*http.Response, error) {
+	if err := p.awaitRunning(); err != nil {
+		return nil, err
+	}
+	sent := r
+	if p.Halted() { // after a stall, a process can send a request before it notices that its deadline has passed
+		detached, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
+		defer context.AfterFunc(r.Context(), func() { time.AfterFunc(time.Millisecond, cancel) })()
+		sent = r.WithContext(detached)
+	}
+	response, err := p.s.DB.Do(sent)
+	if lost := cmp.Or(p.awaitRunning(), r.Context().Err()); lost != nil {
+		return nil, lost // the response is in memory, so it needs no Close
+	}
+	return response, err
+}
+
+// awaitRunning blocks while the process is stalled or dead. It returns [ErrKilled] if the test ends first.
+func (p *Process) awaitRunning() error {
+	for {
+		dead, stalledUntil := p.state()
+		left := time.Until(stalledUntil)
+		switch {
+		case dead:
+			<-p.s.ctx.Done()
+			return ErrKilled
+		case left <= 0:
+			return nil
+		case !wait.For(p.s.ctx, left):
+			return ErrKilled
+		}
+	}
+}
