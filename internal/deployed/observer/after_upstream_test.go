@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -14,10 +14,10 @@ func TestAfterUsesTimeZoneOfSchedule(t *testing.T) {
 	report := follower("report", "import", "cron(0 4 * * ? *)")
 	report.TimeZone = "Europe/Berlin" // 04:00 is 03:00 UTC, an hour after the first tick
 	inPipeline(t, []job.Spec{source("import", 0), report}, func(p *pipeline) {
-		p.locked(func() { p.checkEvery = 5 * time.Minute })
+		p.checkEvery(5 * time.Minute)
 		until(70 * time.Minute)
 		if done, want := p.Completed("report"), night.Add(time.Hour); !done.Equal(want) {
-			p.T.Errorf("the report has completed %s, want %s", done, want)
+			p.Errorf("the report has completed %s, want %s", done, want)
 		}
 	})
 }
@@ -25,13 +25,13 @@ func TestAfterUsesTimeZoneOfSchedule(t *testing.T) {
 func TestAfterAlertsIfUpstreamIsPausedDuringItsTick(t *testing.T) {
 	t.Parallel()
 	inPipeline(t, importAndReport(3*time.Hour), func(p *pipeline) {
-		p.locked(func() { p.checkEvery = 5 * time.Minute })
+		p.checkEvery(5 * time.Minute)
 		p.setWork(func(context.Context, string) error { return errDown })
 		until(2 * time.Minute)
-		p.must(p.pauseFor("import", day))
+		p.Must(p.pauseFor("import", day))
 		until(90 * time.Minute)
 		if a, found := p.alertAbout("report"); !found || !strings.Contains(a.text, "paused by operator") {
-			p.T.Errorf("no alert says that the report waits for a paused job: %v", p.alertsSince(0))
+			p.Errorf("no alert says that the report waits for a paused job: %v", p.alertsSince(0))
 		}
 	})
 }

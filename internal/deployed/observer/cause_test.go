@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestRepeatedFailureAndRecoveryShareEventKey(t *testing.T) {
@@ -22,16 +23,14 @@ func TestRepeatedFailureAndRecoveryShareEventKey(t *testing.T) {
 		r.fail(spec)
 		r.check("trigger export failing data")
 		resume := events.ControlChanged{Header: events.Header{Job: spec.Name, At: time.Now()}, Control: events.ControlResume}
-		if err := r.o.OnEvent(r.Context(), events.Envelope{ID: "resume", Detail: resume}); err != nil {
-			r.Fatal(err)
-		}
+		r.Must(r.Observer.OnEvent(r.Context(), events.Envelope{ID: "resume", Detail: resume}))
 		r.check()
 		r.fail(spec)
 		r.check("trigger export failing data")
 		r.complete(spec)
 		r.check("resolve export recovered data")
-		if r.wantMessages(3); r.events[0].Key != r.events[1].Key || r.events[0].Key != r.events[2].Key {
-			r.Errorf("got the events %+v", r.events)
+		if r.wantMessages(3); r.Alerts()[0].Key != r.Alerts()[1].Key || r.Alerts()[0].Key != r.Alerts()[2].Key {
+			r.Errorf("got the events %+v", r.Alerts())
 		}
 	})
 }
@@ -45,14 +44,12 @@ func TestMissedTicksOpenNoIncident(t *testing.T) {
 		time.Sleep(2 * day)
 		r.complete(spec)
 		ended := events.RunEnded{Header: events.Header{Job: spec.Name, Tick: time.Now(), At: time.Now()}, Since: since, Outcome: "completed", Marked: true}
-		if err := r.o.OnEvent(r.Context(), events.Envelope{ID: "ended", Detail: ended}); err != nil {
-			r.Fatal(err)
-		}
+		r.Must(r.Observer.OnEvent(r.Context(), events.Envelope{ID: "ended", Detail: ended}))
 		time.Sleep(overdue.Every)
-		if err := r.handle(r.input); err != nil || len(r.events) != 1 || r.events[0].Action != alert.Notice {
-			r.Fatalf("got %v and the events %+v", err, r.events)
+		if err := r.Check(); err != nil || len(r.Alerts()) != 1 || r.Alerts()[0].Action != alert.Notice {
+			r.Fatalf("got %v and the events %+v", err, r.Alerts())
 		}
-		r.Logf("%+v", r.events[0])
+		r.Logf("%+v", r.Alerts()[0])
 	})
 }
 
@@ -63,10 +60,10 @@ func TestLongJobThatFailsAfterResumeAlertsAgain(t *testing.T) {
 		inStack(t, function{spec: nightly(20*hour, 0), work: paged(5, second, outage(0, day))}, func(s *stack) {
 			s.suffer(what, 0, day)
 			until(30 * minute)
-			s.must(s.operated(events.ControlResume, s.operator.Renew(s.T.Context(), jobName)))
+			s.Must(s.operated(events.ControlResume, s.controls.Renew(s.Context(), jobName)))
 			until(hour)
 			if alerts := s.alertsSince(0); len(alerts) != 2 || alerts[0].subject != alerts[1].subject || alerts[1].at < 31*minute || !alerts[1].names(what) {
-				s.T.Errorf("%s: got %v, want one alert before the resume and one after it", what, alerts)
+				s.Errorf("%s: got %v, want one alert before the resume and one after it", what, alerts)
 			}
 		})
 	}
@@ -75,25 +72,21 @@ func TestLongJobThatFailsAfterResumeAlertsAgain(t *testing.T) {
 // A stack with per-job alarms, such as the standalone template's, counts the line "job overdue".
 func TestGapRaisesJobAlarmOnce(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		spec := job.Spec{Name: "report", Schedule: hourlyCron, Timeout: minute, CatchUp: 90 * minute}
-		w.pollJob(spec, false)
+		s.DeployJob(manifest.Job{Spec: spec})
+		s.pollLog()
 		for _, step := range []struct {
 			after  time.Duration
 			result error
 			lines  int
 		}{{hour, nil, 0}, {4 * hour, errExport, 0}, {0, nil, 1}, {hour, nil, 0}} {
 			time.Sleep(step.after)
-			var published eventLog
-			_, _ = singleton.Do(w.Context(), w.locks, spec, events.Tick{Time: time.Now()}, func(context.Context, *singleton.Run) error { return step.result }, singleton.WithPublisher(&published))
-			w.log.Reset()
-			for _, d := range published.details {
-				if err := w.o.OnEvent(w.Context(), events.Envelope{ID: d.DetailType(), Detail: d}); err != nil {
-					w.Fatal(err)
-				}
-			}
-			if got := strings.Count(w.log.String(), `msg="job overdue"`); got != step.lines {
-				w.Errorf("%+v: got the log %s", step, &w.log)
+			_, _ = singleton.Do(s.Context(), s.Locks, spec, events.Tick{Time: time.Now()}, func(context.Context, *singleton.Run) error { return step.result }, singleton.WithPublisher(s))
+			s.TakeObserverLog()
+			s.Must(s.DeliverHeld())
+			if got := strings.Count(s.ObserverLog(), `msg="job overdue"`); got != step.lines {
+				s.Errorf("%+v: got the log %s", step, s.ObserverLog())
 			}
 		}
 	})

@@ -93,26 +93,6 @@ func (s *exportJob) drain() {
 	}
 }
 
-// poll waits, runs a full check and compares the subjects of its messages. It returns their text. If the
-// account denies an operation, the check must fail and must not log its summary.
-func (s *exportJob) poll(after time.Duration, want ...string) string {
-	s.Helper()
-	time.Sleep(after)
-	s.TakeMessages()
-	s.TakeObserverLog()
-	began := time.Now()
-	err := s.Check()
-	allowed := s.Account.Deny == ""
-	if (err == nil) != allowed || strings.Contains(s.ObserverLog(), "jobs looked after") != allowed {
-		s.Fatalf("error %v, log %s", err, s.ObserverLog())
-	}
-	if took := time.Since(began); took > 2*minute {
-		s.Errorf("the check took %s of its 5 minutes", took)
-	}
-	s.wantNoLeak()
-	return s.WantMessages(want...)
-}
-
 // minute runs a check that is not a full check, and the invocations that it starts.
 func (s *exportJob) minute() {
 	s.Helper()

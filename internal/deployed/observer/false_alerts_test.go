@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -12,7 +12,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
-	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
 func TestAfterIgnoresDueTimesBeforeUpstreamScheduleChange(t *testing.T) {
@@ -22,12 +21,10 @@ func TestAfterIgnoresDueTimesBeforeUpstreamScheduleChange(t *testing.T) {
 	report.FinishWithin = 10 * time.Minute
 	inPipeline(t, []job.Spec{source("import", time.Hour), report}, func(p *pipeline) {
 		until(45 * time.Minute)
-		p.locked(func() {
-			p.specs = []job.Spec{{Name: "import", Schedule: "cron(0,10 * * * ? *)", FinishWithin: time.Hour}, report}
-		})
+		p.DeployJob(manifest.Job{Spec: job.Spec{Name: "import", Schedule: "cron(0,10 * * * ? *)", FinishWithin: time.Hour}})
 		until(65 * time.Minute)
 		if alerts := p.problemsSince(0); len(alerts) > 0 || !p.Completed("report").Equal(night.Add(time.Hour)) {
-			p.T.Errorf("completed %s, with the alerts %v", p.Completed("report"), alerts)
+			p.Errorf("completed %s, with the alerts %v", p.Completed("report"), alerts)
 		}
 	})
 }
@@ -41,11 +38,11 @@ func TestAfterRoundsManualUpstreamTickToSharedCron(t *testing.T) {
 			return sleep(ctx, map[string]time.Duration{"import": time.Minute, "rates": 3 * time.Minute}[name])
 		})
 		until(25 * time.Minute)
-		_, err := p.call(specs[1], p.encode(events.Tick{Time: time.Now(), Source: events.KindManual}))
-		p.must(err)
+		_, err := p.runJob("rates", events.Tick{Time: time.Now(), Source: events.KindManual})
+		p.Must(err)
 		until(70 * time.Minute)
 		if runs := p.invocationsOf("report"); len(runs) != 2 {
-			p.T.Errorf("the report ran at %v for two due times", runs)
+			p.Errorf("the report ran at %v for two due times", runs)
 		}
 	})
 }
@@ -65,40 +62,45 @@ func TestAlertsOfDensePipelineStayShort(t *testing.T) {
 		after = strings.Join(names, ",")
 	}
 	inPipeline(t, specs, func(p *pipeline) {
-		p.locked(func() { p.checkEvery = 10 * time.Minute })
+		p.checkEvery(10 * time.Minute)
 		until(-time.Minute)
-		p.must(p.pauseFor("import", time.Hour))
+		p.Must(p.pauseFor("import", time.Hour))
 		until(11 * time.Minute)
 		alerts := p.problemsSince(0)
 		if len(alerts) != 1 || !strings.Contains(alerts[0].subject, "60") || len(alerts[0].text) > 100_000 {
-			p.T.Errorf("got the alerts %.2000s", fmt.Sprint(alerts))
+			p.Errorf("got the alerts %.2000s", fmt.Sprint(alerts))
 		}
 	})
 }
 
 func TestPartitionsThatWaitForConcurrencyAreNotFailing(t *testing.T) {
 	t.Parallel()
-	simulate(t, func(ctx context.Context, s *stack) {
-		s.fn.spec = job.Spec{Name: jobName, Schedule: "cron(0 2 * * ? *)", Timeout: 15 * time.Minute, FinishWithin: 6 * time.Hour, Partitions: 4}
-		s.fn.work = func(ctx context.Context, _ *singleton.Run) error { return sleep(ctx, 8*time.Minute) }
-		s.fn.final = func(context.Context, *singleton.Run) error { return nil }
-		slots := make(chan struct{}, 2)
-		account := s.newAccount(func() []manifest.Job { //nolint:contextcheck // an invocation outlives its request
-			return []manifest.Job{{Spec: s.deployed().spec, Function: "function", Schedule: "schedule", Observer: "observer"}}
+	spec := job.Spec{Schedule: nightlyCron, Timeout: 15 * time.Minute, FinishWithin: 6 * time.Hour, Partitions: 4}
+	work := func(ctx context.Context, _ *singleton.Run) error { return sleep(ctx, 8*time.Minute) }
+	inStack(t, function{spec: spec, work: work, final: nothing}, func(s *stack) {
+		const concurrency = 2
+		queue := make(chan []byte, 100)
+		s.Edit(func() {
+			s.Intercept = func(_ string, payload []byte) bool {
+				queue <- payload
+				return true
+			}
 		})
-		account.OnInvoke = func(_ string, input []byte) { //nolint:contextcheck // an invocation outlives its request
-			s.transmit(0, func() {
-				slots <- struct{}{}
-				defer func() { <-slots }()
-				s.invoke(input)
+		for range concurrency {
+			s.Go(func() {
+				for {
+					select {
+					case payload := <-queue:
+						time.Sleep(time.Second) // in transit
+						s.Invoke(jobName, payload)
+					case <-s.Context().Done():
+						return
+					}
+				}
 			})
 		}
-		s.startObserver(account)
-		s.running.Go(func() { s.scheduleChecks(ctx) })
-		until(0)
-		s.invokeLater(s.encode(singletontest.At(night))) //nolint:contextcheck // an invocation outlives its request
 		if done := s.completes(0, 30*time.Minute); !done || len(s.problemsSince(0)) > 0 {
-			s.T.Errorf("completed: %v, with the alerts %v", done, s.problemsSince(0))
+			s.Errorf("completed: %v, with the alerts %v", done, s.problemsSince(0))
 		}
 	})
 }

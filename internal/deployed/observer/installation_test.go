@@ -27,9 +27,11 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// The tests of this external package run on the simulated installation.
+// The tests of this external package run on the simulation.
 
 const (
 	nightlyCron = simulation.Nightly
@@ -74,7 +76,12 @@ type invocation struct {
 // inSteps starts a test at a time. The observer sends only SNS messages.
 func inSteps(t *testing.T, start time.Time, test func(*stepped)) {
 	t.Helper()
-	simulation.Run(t, simulation.Options{Start: start, Manual: true}, func(installed *simulation.Installation) {
+	withOptions(t, simulation.Options{Start: start, Manual: true}, test)
+}
+
+func withOptions(t *testing.T, options simulation.Options, test func(*stepped)) {
+	t.Helper()
+	simulation.Run(t, options, func(installed *simulation.Installation) {
 		s := &stepped{Installation: installed, controls: control.New(installed.Locks)}
 		s.HoldEvents = true
 		s.Intercept = func(target string, payload []byte) bool {
@@ -95,6 +102,40 @@ func inMonitoring(t *testing.T, test func(*stepped)) {
 		s.RestartObserver()
 		test(s)
 	})
+}
+
+// inAccount is like inMonitoring, but starts at [midnight]. The region in the commands of its alerts comes
+// from a variable instead of the topic's ARN.
+func inAccount(t *testing.T, test func(*stepped)) {
+	t.Helper()
+	inSteps(t, midnight, func(s *stepped) {
+		delete(s.Env, installation.TagVariable)
+		s.Env[installation.TopicVariable] = "topic"
+		s.Env[installation.CommandVariable] = "solotick --region us-east-1"
+		s.RestartObserver()
+		test(s)
+	})
+}
+
+// inSharedStack starts a test at [midnight], in a stack with shared monitoring and the given jobs.
+func inSharedStack(t *testing.T, test func(*stepped), specs ...job.Spec) {
+	t.Helper()
+	withOptions(t, simulation.Options{Start: midnight, Manual: true, Stack: true}, func(s *stepped) {
+		for _, spec := range specs {
+			s.DeployJob(manifest.Job{Spec: spec})
+		}
+		test(s)
+	})
+}
+
+// inAlarmStack is like inSharedStack, for a stack with per-job alarms. Its observer reports only to its log.
+func inAlarmStack(t *testing.T, test func(*stepped), specs ...job.Spec) {
+	t.Helper()
+	inSharedStack(t, func(s *stepped) {
+		delete(s.Env, installation.TopicVariable)
+		s.RestartObserver()
+		test(s)
+	}, specs...)
 }
 
 // enqueue queues a rule's default event for a function.
@@ -164,6 +205,59 @@ func (f *stepped) checkAt(at time.Duration, want ...string) (text string) {
 	f.Must(f.Check())
 	return f.WantMessages(want...)
 }
+
+// poll is like checkAfter, but also compares the subjects of the check's messages. It returns their text.
+func (f *stepped) poll(after time.Duration, want ...string) string {
+	f.Helper()
+	f.checkAfter(after)
+	return f.WantMessages(want...)
+}
+
+// checkAfter waits, runs a full check and returns its messages. If the account denies an operation, the
+// check must fail and must not log its summary.
+func (f *stepped) checkAfter(after time.Duration) []simulation.Message {
+	f.Helper()
+	time.Sleep(after)
+	f.TakeMessages()
+	f.TakeObserverLog()
+	began := time.Now()
+	err := f.Check()
+	allowed := f.Account.Deny == ""
+	if (err == nil) != allowed || strings.Contains(f.ObserverLog(), "jobs looked after") != allowed {
+		f.Fatalf("error %v, log %s", err, f.ObserverLog())
+	}
+	if took := time.Since(began); took > 2*minute {
+		f.Errorf("the check took %s of its 5 minutes", took)
+	}
+	f.wantNoLeak()
+	return f.Messages()
+}
+
+// run runs a tick of a job without invoking a function or publishing events. The handler returns result.
+func (f *stepped) run(spec job.Spec, tick events.Tick, result error) singleton.Outcome {
+	f.Helper()
+	res, err := singleton.Do(f.Context(), f.Locks, spec, tick, func(context.Context, *singleton.Run) error { return result })
+	if !errors.Is(err, result) {
+		f.Fatal(res, err)
+	}
+	return res.Outcome
+}
+
+// complete completes a scheduled tick of the current time.
+func (f *stepped) complete(spec job.Spec) {
+	f.Helper()
+	if outcome := f.run(spec, events.Tick{Time: time.Now().Truncate(second), Source: events.KindSchedule}, nil); outcome != singleton.Completed {
+		f.Fatal(outcome)
+	}
+}
+
+// fail runs a tick of the current time, which fails with "disk full".
+func (f *stepped) fail(spec job.Spec) {
+	f.Helper()
+	f.run(spec, tickNow(), errors.New("disk full"))
+}
+
+func tickNow() events.Tick { return events.Tick{Time: time.Now().Truncate(second)} }
 
 // wantNoLeak fails the test if an alert, a log line, an item or an error has the value of a variable.
 func (f *stepped) wantNoLeak() {

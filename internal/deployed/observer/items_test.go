@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -65,7 +66,7 @@ func (m *mailServer) delivered() (addresses, messages, distinct int) {
 }
 
 func (m *mailServer) work(ctx context.Context, run *singleton.Run) error {
-	client := &http.Client{Transport: invocationOf(ctx).process.Transport(singletontest.Server(m))}
+	client := &http.Client{Transport: singletontest.Server(m)}
 	return singleton.Items(ctx, run, singleton.Loop[string]{
 		List: func(_ context.Context, after string) (page []string, more bool, _ error) {
 			for i := 0; i < m.addresses && len(page) <= 100; i++ {
@@ -110,26 +111,25 @@ func TestMailJobSkipsRejectedAddressesAndAlertsOnce(t *testing.T) {
 			m.received = func(ctx context.Context, to string) {
 				if slices.Contains([]string{"user0100", "user0299", "user0416", "user0418", "user0998"}, to[:8]) {
 					if _, again := killed.LoadOrStore(to, true); !again {
-						invocationOf(ctx).kill()
+						simulation.ProcessOf(ctx).Kill()
 					}
 				}
 			}
 			inStack(t, function{spec: nightly(3*time.Hour, partitions), work: m.work}, func(s *stack) {
 				if !s.completes(0, 3*time.Hour) {
-					s.T.Fatal("the tick is not completed")
+					s.Fatal("the tick is not completed")
 				}
 				time.Sleep(35 * time.Minute)
 				if addresses, messages, distinct := m.delivered(); addresses != 997 || messages != 997+kills || distinct != 997 {
-					s.T.Errorf("%d addresses got %d messages with %d keys", addresses, messages, distinct)
+					s.Errorf("%d addresses got %d messages with %d keys", addresses, messages, distinct)
 				}
-				var alerts []sentAlert
-				s.locked(func() { alerts = slices.Concat(s.alerts, s.skipAlerts) })
+				alerts := s.allAlerts()
 				if len(alerts) != 1 || alerts[0].subject != "solotick: report skipped items" || alerts[0].completed.IsZero() || !strings.Contains(alerts[0].text, "3 items") {
-					s.T.Fatalf("got %v, want one alert after the tick is completed", alerts)
+					s.Fatalf("got %v, want one alert after the tick is completed", alerts)
 				}
 				for _, to := range m.rejected {
 					if !strings.Contains(alerts[0].text, `"`+to+`": no such mailbox\n<!channel>`) {
-						s.T.Errorf("%s is missing from: %s", to, alerts[0].text)
+						s.Errorf("%s is missing from: %s", to, alerts[0].text)
 					}
 				}
 			})
@@ -144,13 +144,13 @@ func TestKeyThatStaysInvalidAlertsDaily(t *testing.T) {
 	inStack(t, function{spec: job.Spec{Schedule: "cron(0 0/2 * * ? *)"}, work: m.work}, func(s *stack) {
 		want := func(at time.Duration, n int, words ...string) {
 			until(at)
-			var alerts []sentAlert
-			if s.locked(func() { alerts = slices.Clone(s.skipAlerts) }); len(alerts) != n {
-				s.T.Fatalf("got %v after %s, want %d alerts", alerts, at, n)
+			alerts := slices.DeleteFunc(s.allAlerts(), func(a sentAlert) bool { return !a.onlySkips() })
+			if len(alerts) != n {
+				s.Fatalf("got %v after %s, want %d alerts", alerts, at, n)
 			}
 			for _, word := range words {
 				if !strings.Contains(alerts[n-1].text, word) {
-					s.T.Errorf("%q is missing from: %s", word, alerts[n-1].text)
+					s.Errorf("%q is missing from: %s", word, alerts[n-1].text)
 				}
 			}
 		}
@@ -171,17 +171,17 @@ func TestMailJobSkipsNothingIfCredentialsAreRejected(t *testing.T) {
 	inStack(t, function{spec: nightly(3*time.Hour, 0), work: m.work}, func(s *stack) {
 		until(time.Hour)
 		if alerts := s.alertsSince(0); len(alerts) != 1 || !strings.Contains(alerts[0].text, "invalid API key") || s.look().SkippedTotal > 0 {
-			s.T.Fatalf("alerts %v, skipped %v", alerts, s.look().Skipped)
+			s.Fatalf("alerts %v, skipped %v", alerts, s.look().Skipped)
 		}
 		m.mu.Lock()
 		m.unauthorized = false
 		m.mu.Unlock()
 		until(3 * time.Hour)
 		if _, messages, _ := m.delivered(); messages != 19 {
-			s.T.Errorf("%d messages", messages)
+			s.Errorf("%d messages", messages)
 		}
 		if alerts := s.alertsSince(time.Hour); len(alerts) != 1 || !alerts[0].recovery() || !strings.Contains(alerts[0].text, address(7)) {
-			s.T.Errorf("got %v, want a recovery that lists the skipped item", alerts)
+			s.Errorf("got %v, want a recovery that lists the skipped item", alerts)
 		}
 	})
 }
@@ -190,7 +190,7 @@ func TestFailingAlertNamesItemThatCrashes(t *testing.T) {
 	t.Parallel()
 	m := &mailServer{addresses: 9, received: func(ctx context.Context, to string) {
 		if to == address(5) {
-			invocationOf(ctx).kill()
+			simulation.ProcessOf(ctx).Kill()
 		}
 	}}
 	inStack(t, function{spec: nightly(3*time.Hour, 2), work: m.work}, func(s *stack) {
@@ -199,34 +199,32 @@ func TestFailingAlertNamesItemThatCrashes(t *testing.T) {
 			if at, _ := itemloop.Parse(p.State.Cursor); at.Next == address(5) {
 				command := fmt.Sprint("solotick progress report --skip-item --partition ", p.Index)
 				if alerts := s.alertsSince(0); len(alerts) != 1 || !strings.Contains(alerts[0].text, at.Next) || !strings.Contains(alerts[0].text, command) {
-					s.T.Errorf("got %#v, want one alert with %s", alerts, command)
+					s.Errorf("got %#v, want one alert with %s", alerts, command)
 				}
 				return
 			}
 		}
-		s.T.Error("no cursor names the item")
+		s.Error("no cursor names the item")
 	})
 }
 
 func TestSkippedItemsRaisePerJobAlarm(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		skipped := []events.SkippedItem{{Key: "a", Reason: "invalid"}}
 		for _, r := range []events.RunEnded{{Outcome: "completed"}, {Outcome: "continued", Skipped: skipped}, {Outcome: "completed", Skipped: skipped}} {
 			r.Header = events.Header{Job: jobName, At: time.Now()}
-			if err := w.o.OnEvent(w.Context(), events.Envelope{ID: r.Outcome, Detail: r}); err != nil {
-				w.Fatal(err)
-			}
+			s.Must(s.Observer.OnEvent(s.Context(), events.Envelope{ID: r.Outcome, Detail: r}))
 		}
-		if log := w.log.String(); strings.Count(log, `msg="job failing" job=report`) != 1 || !strings.Contains(log, "Key:a") {
-			w.Error(log)
+		if log := s.ObserverLog(); strings.Count(log, `msg="job failing" job=report`) != 1 || !strings.Contains(log, "Key:a") {
+			s.Error(log)
 		}
 	})
 }
 
 func TestKnownKeyRaisesPerJobAlarmOncePerDay(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		midnight := time.Now().Truncate(day).Add(day)
 		for i, tick := range []struct {
 			after time.Duration
@@ -234,18 +232,16 @@ func TestKnownKeyRaisesPerJobAlarmOncePerDay(t *testing.T) {
 			lines int
 		}{{0, "a", 1}, {time.Hour, "a", 1}, {2 * time.Hour, "b", 2}, {day, "a", 3}} {
 			time.Sleep(time.Until(midnight.Add(tick.after)))
-			res, err := singleton.Do(w.Context(), w.locks, job.Spec{Name: jobName}, singletontest.At(time.Now()), func(ctx context.Context, run *singleton.Run) error {
+			res, err := singleton.Do(s.Context(), s.Locks, job.Spec{Name: jobName}, singletontest.At(time.Now()), func(ctx context.Context, run *singleton.Run) error {
 				return singleton.Items(ctx, run, singleton.Loop[string]{
 					List: func(context.Context, string) ([]string, bool, error) { return []string{tick.key}, false, nil },
 					Key:  strings.ToLower, Handle: func(context.Context, string, string) error { return singleton.Skip(errors.New("invalid")) },
 				})
 			})
 			ended := events.RunEnded{Header: events.Header{Job: jobName, At: time.Now()}, Outcome: string(res.Outcome), Skipped: res.Skipped}
-			if err := errors.Join(err, w.o.OnEvent(w.Context(), events.Envelope{ID: fmt.Sprint(i), Detail: ended})); err != nil {
-				w.Fatal(err)
-			}
-			if lines := strings.Count(w.log.String(), `msg="job failing"`); lines != tick.lines {
-				w.Errorf("%d lines after tick %d, want %d", lines, i, tick.lines)
+			s.Must(errors.Join(err, s.Observer.OnEvent(s.Context(), events.Envelope{ID: fmt.Sprint(i), Detail: ended})))
+			if lines := strings.Count(s.ObserverLog(), `msg="job failing"`); lines != tick.lines {
+				s.Errorf("%d lines after tick %d, want %d", lines, i, tick.lines)
 			}
 		}
 	})
@@ -257,10 +253,10 @@ func TestDisabledScheduleDoesNotHideProblemsOfStartedTick(t *testing.T) {
 	inStack(t, function{spec: nightly(time.Hour, 0), work: paged(40, time.Minute, outage(20*time.Minute, 90*time.Minute))}, func(s *stack) {
 		s.suffer(scheduleDisabled, time.Minute, day)
 		until(2 * time.Hour)
-		s.must(s.operated(events.ControlResume, s.operator.Renew(s.T.Context(), jobName)))
+		s.Must(s.operated(events.ControlResume, s.controls.Renew(s.Context(), jobName)))
 		until(4 * time.Hour)
 		if all := s.alertsSince(0); !s.completed(0) || len(all) != 3 || !all[0].disabled() || !all[1].names(databaseDown) || !all[2].overdue() {
-			s.T.Errorf("got %v, want disabled, failing and overdue", all)
+			s.Errorf("got %v, want disabled, failing and overdue", all)
 		}
 	})
 }

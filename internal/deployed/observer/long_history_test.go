@@ -1,18 +1,16 @@
-package observer
+package observer_test
 
 import (
 	"context"
 	"errors"
 	"reflect"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/bus"
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -23,8 +21,7 @@ import (
 
 // chain is a test fixture that runs a job once a minute and publishes the job's events.
 type chain struct {
-	*world
-	bus    *bus.Bus
+	*stepped
 	spec   job.Spec
 	minute time.Time
 }
@@ -41,7 +38,7 @@ func (c *chain) runAt(ctx context.Context, due time.Time, want singleton.Outcome
 	c.Helper()
 	ctx, cancel := context.WithTimeout(ctx, c.spec.Timeout)
 	defer cancel()
-	res, err := singleton.Do(ctx, c.locks, c.spec, events.Tick{Time: due, Source: events.KindSchedule, ID: "e", Attempt: 1}, work, singleton.WithPublisher(c.bus))
+	res, err := singleton.Do(ctx, c.Locks, c.spec, events.Tick{Time: due, Source: events.KindSchedule, ID: "e", Attempt: 1}, work, singleton.WithPublisher(c.Installation))
 	if res.Outcome != want || res.Unpublished != 0 {
 		c.Fatalf("%+v, %v, want %s", res, err, want)
 	}
@@ -50,18 +47,12 @@ func (c *chain) runAt(ctx context.Context, due time.Time, want singleton.Outcome
 // held calls f while another process holds and renews the lock.
 func (c *chain) held(f func()) {
 	c.Helper()
-	other, err := lockkit.New(c.locks.Client(), "locks", lockkit.WithHolderLabel("another"))
-	if err != nil {
-		c.Fatal(err)
-	}
+	other, err := lockkit.New(c.Locks.Client(), installation.Name, lockkit.WithHolderLabel("another"))
+	c.Must(err)
 	lease, err := other.Acquire(c.Context(), c.spec.Name, c.spec.Lease)
-	if err != nil {
-		c.Fatal(err)
-	}
+	c.Must(err)
 	f()
-	if err := lease.Release(c.Context()); err != nil {
-		c.Fatal(err)
-	}
+	c.Must(lease.Release(c.Context()))
 }
 
 func nothing(context.Context, *singleton.Run) error { return nil }
@@ -76,23 +67,19 @@ func everyOutcome(c *chain) {
 	c.run(singleton.Failed, func(context.Context, *singleton.Run) error { return errors.New("out of luck") })
 	c.run(singleton.OutOfTime, func(_ context.Context, run *singleton.Run) error { return run.Yield() })
 	c.run(singleton.Stopped, func(ctx context.Context, run *singleton.Run) error {
-		if err := c.o.controls.Stop(ctx, c.spec.Name, run.Token(), "ana"); err != nil {
+		if err := c.controls.Stop(ctx, c.spec.Name, run.Token(), "ana"); err != nil {
 			return err
 		}
 		<-ctx.Done()
 		return ctx.Err()
 	})
-	paused, err := c.o.controls.Pause(c.Context(), c.spec.Name, control.Pause{By: "ana", Why: "moving"})
-	if err != nil {
-		c.Fatal(err)
-	}
+	paused, err := c.controls.Pause(c.Context(), c.spec.Name, control.Pause{By: "ana", Why: "moving"})
+	c.Must(err)
 	c.run(singleton.Paused, nothing)
-	if err := c.o.controls.Resume(c.Context(), c.spec.Name, paused.ID); err != nil {
-		c.Fatal(err)
-	}
+	c.Must(c.controls.Resume(c.Context(), c.spec.Name, paused.ID))
 	c.held(func() { c.run(singleton.Skipped, nothing) })
 	c.run(singleton.Lost, func(ctx context.Context, _ *singleton.Run) error {
-		_, err := locktest.SimulateHolder(ctx, c.client, "locks", c.spec.Name, 30*time.Second, "intruder")
+		_, err := locktest.SimulateHolder(ctx, c.DB.Client(), installation.Name, c.spec.Name, 30*time.Second, "intruder")
 		<-ctx.Done()
 		return err
 	})
@@ -105,7 +92,7 @@ func everyOutcome(c *chain) {
 		}
 		return nil
 	})
-	if _, err := locktest.SimulateHolder(c.Context(), c.client, "locks", c.spec.Name, 24*time.Hour, "dead"); err != nil {
+	if _, err := locktest.SimulateHolder(c.Context(), c.DB.Client(), installation.Name, c.spec.Name, 24*time.Hour, "dead"); err != nil {
 		c.Fatal(err)
 	}
 	c.run(singleton.Blocked, nothing)
@@ -126,29 +113,16 @@ func outcomes(entries []history.Entry) []string {
 
 func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 	t.Parallel()
-	var mu sync.Mutex
-	var sent []string
-	bridge := accounttest.Bus("jobs", func(event []byte) {
-		mu.Lock()
-		defer mu.Unlock()
-		sent = append(sent, string(event))
-	})
+	var sent [][]byte
 	var want []history.Entry
-	inWorld(t, func(w *world) {
-		c := &chain{world: w, minute: time.Now().Truncate(time.Minute), spec: job.Spec{Name: "report", Lease: 10 * time.Second, Timeout: time.Minute, MaxAge: 10 * time.Minute}}
-		var err error
-		if c.bus, err = bus.New("jobs", func() bus.Client { return bridge }); err != nil {
-			t.Fatal(err)
-		}
+	inAlarmStack(t, func(s *stepped) {
+		c := &chain{stepped: s, minute: time.Now().Truncate(time.Minute), spec: job.Spec{Name: "report", Lease: 10 * time.Second, Timeout: time.Minute, MaxAge: 10 * time.Minute}}
 		everyOutcome(c)
-		for _, event := range sent {
-			if err := w.send(event); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if want, err = w.o.History.List(w.Context(), c.spec.Name, history.Query{}); err != nil {
-			t.Fatal(err)
-		}
+		sent = slices.Clone(s.Held)
+		s.Must(s.DeliverHeld())
+		var err error
+		want, err = s.Observer.History.List(s.Context(), c.spec.Name, history.Query{})
+		s.Must(err)
 	})
 	got := outcomes(want)
 	if !slices.Equal(got, []string{
@@ -160,17 +134,14 @@ func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 
 	random := seed.Rand(t)
 	for range 10 {
-		w := newWorld(t)
-		twice := slices.Concat(sent, sent)
-		random.Shuffle(len(twice), func(i, j int) { twice[i], twice[j] = twice[j], twice[i] })
-		for _, event := range twice {
-			if err := w.send(event); err != nil {
-				t.Fatal(err)
+		inAlarmStack(t, func(s *stepped) {
+			s.Held = slices.Concat(sent, sent)
+			random.Shuffle(len(s.Held), func(i, j int) { s.Held[i], s.Held[j] = s.Held[j], s.Held[i] })
+			s.Must(s.DeliverHeld())
+			entries, err := s.Observer.History.List(s.Context(), "report", history.Query{})
+			if err != nil || !reflect.DeepEqual(entries, want) {
+				s.Fatalf("%v: got %v, want %v", err, outcomes(entries), got)
 			}
-		}
-		entries, err := w.o.History.List(t.Context(), "report", history.Query{})
-		if err != nil || !reflect.DeepEqual(entries, want) {
-			t.Fatalf("%v: got %v, want %v", err, outcomes(entries), got)
-		}
+		})
 	}
 }

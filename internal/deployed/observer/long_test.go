@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -8,59 +8,50 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
-
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/awserr"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// queued is an invocation that Lambda has accepted.
-type queued struct {
-	function string
-	payload  []byte
-}
-
 var longJob = job.Spec{Name: "long", Schedule: "cron(0 2 * * ? *)", FinishWithin: 24 * time.Hour}
 
-// longStack is a stack with longJob.
+// longStack is a stack with longJob and per-job alarms.
 type longStack struct {
-	*world
-	job     manifest.Job
-	reads   int // of the manifest
-	invoked []queued
+	*stepped
+	reads int // of the manifest
 }
 
 func inLongStack(t *testing.T, test func(*longStack)) {
 	t.Helper()
-	inWorld(t, func(w *world) {
-		s := &longStack{world: w, job: manifest.Job{Spec: longJob, Function: "f-long", Observer: "f-observer", Event: map[string]any{"report": "daily"}}}
-		w.stack.path, w.stack.observer = manifest.Path(accounttest.Stack), "f-observer"
-		w.cloud.Cloud.Manifest = func() manifest.Manifest {
-			return manifest.Manifest{Table: manifest.Table{Name: "locks"}, Jobs: []manifest.Job{s.job}}
+	inAlarmStack(t, func(steps *stepped) {
+		s := &longStack{stepped: steps}
+		s.Account.Cloud.Deployed = func() time.Time {
+			s.reads++
+			return time.Time{}
 		}
-		w.cloud.Cloud.Deployed = func() time.Time { s.reads++; return time.Time{} }
-		w.cloud.OnInvoke = func(function string, payload []byte) { s.invoked = append(s.invoked, queued{function, payload}) }
-		w.invoker = lambdaInvoker{lambda.NewFromConfig(w.cloud.Config()), w.o.Logger}
-		w.restart()
 		test(s)
-	})
+	}, longJob)
+}
+
+// shareMonitoring makes the observer send SNS messages.
+func (s *longStack) shareMonitoring() {
+	s.Env[installation.TopicVariable] = "topic"
+	s.RestartObserver()
 }
 
 // yield runs the job for one page of work, leaves the tick unfinished and returns the run's event.
 func (s *longStack) yield(tick time.Time) events.Envelope {
 	s.Helper()
-	res, err := singleton.Do(s.Context(), s.locks, longJob, events.Tick{Time: tick, Source: events.KindSchedule}, func(ctx context.Context, run *singleton.Run) error {
+	res, err := singleton.Do(s.Context(), s.Locks, longJob, events.Tick{Time: tick, Source: events.KindSchedule}, func(ctx context.Context, run *singleton.Run) error {
 		return errors.Join(run.Checkpoint(ctx, run.Cursor+"x"), run.Yield())
 	})
-	if err != nil {
-		s.Fatal(err)
-	}
+	s.Must(err)
 	header := events.Header{Version: events.SchemaVersion, Job: longJob.Name, Tick: tick, RunID: "run", At: time.Now()}
 	return events.Envelope{ID: "id", Detail: events.RunEnded{Header: header, Began: tick, Outcome: string(res.Outcome)}}
 }
@@ -68,23 +59,24 @@ func (s *longStack) yield(tick time.Time) events.Envelope {
 // wantInvoked passes an event to the observer and checks the total number of invocations.
 func (s *longStack) wantInvoked(e events.Envelope, want int) {
 	s.Helper()
-	if err := s.o.OnEvent(s.Context(), e); err != nil || len(s.invoked) != want {
-		s.Fatalf("%d invocations, error %v; want %d", len(s.invoked), err, want)
+	if err := s.Observer.OnEvent(s.Context(), e); err != nil || len(s.queue) != want {
+		s.Fatalf("%d invocations, error %v; want %d", len(s.queue), err, want)
 	}
 }
 
 func TestProgressInvokesJobOnceWithItsInput(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
+		s.DeployJob(manifest.Job{Spec: longJob, Function: "f-long", Event: map[string]any{"report": "daily"}})
 		e := s.yield(time.Now())
 		s.wantInvoked(e, 1)
 		s.wantInvoked(e, 1)
-		in, payload := s.invoked[0], map[string]any{}
+		in, payload := s.queue[0], map[string]any{}
 		if err := json.Unmarshal(in.payload, &payload); err != nil || payload["report"] != "daily" || payload[events.ContinuationField] == nil {
 			t.Errorf("payload %s, %v", in.payload, err)
 		}
-		if in.function != "f-long" || s.reads != 1 {
-			t.Errorf("invoked %s after %d manifest reads", in.function, s.reads)
+		if in.target != "f-long" || s.reads != 1 {
+			t.Errorf("invoked %s after %d manifest reads", in.target, s.reads)
 		}
 	})
 }
@@ -93,13 +85,13 @@ func TestContinuationsFollowManifest(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		tick := time.Now()
-		s.job.Observer = "another observer"
+		s.DeployJob(manifest.Job{Spec: longJob, Observer: "another observer"})
 		s.wantInvoked(s.yield(tick), 0)
-		s.job.Observer = "f-observer"
-		time.Sleep(manifestLifetime)
+		s.DeployJob(manifest.Job{Spec: longJob})
+		time.Sleep(observer.ManifestLifetime)
 		s.wantInvoked(s.yield(tick), 1)
-		s.cloud.Fail("GetParametersByPath", "throttled")
-		time.Sleep(manifestLifetime)
+		s.Account.Fail("GetParametersByPath", "throttled")
+		time.Sleep(observer.ManifestLifetime)
 		s.wantInvoked(s.yield(tick), 2)
 	})
 }
@@ -108,15 +100,15 @@ func TestHistoryAndContinuationsFailSeparately(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		e := s.yield(time.Now())
-		s.cloud.Fail("GetParametersByPath", "throttled")
-		err := s.o.OnEvent(s.Context(), e)
-		if entries, _ := s.o.History.List(s.Context(), longJob.Name, history.Query{}); !awserr.HasCode(err, "throttled") || len(entries) != 1 {
+		s.Account.Fail("GetParametersByPath", "throttled")
+		err := s.Observer.OnEvent(s.Context(), e)
+		if entries, _ := s.Observer.History.List(s.Context(), longJob.Name, history.Query{}); !awserr.HasCode(err, "throttled") || len(entries) != 1 {
 			t.Errorf("without the manifest: %d entries, error %v", len(entries), err)
 		}
-		s.cloud.Fail("GetParametersByPath", "")
+		s.Account.Fail("GetParametersByPath", "")
 		e.ID = "" // the history rejects an event without an ID
-		if err := s.o.OnEvent(s.Context(), e); err == nil || len(s.invoked) != 1 {
-			t.Errorf("without the history: %d invocations, error %v", len(s.invoked), err)
+		if err := s.Observer.OnEvent(s.Context(), e); err == nil || len(s.queue) != 1 {
+			t.Errorf("without the history: %d invocations, error %v", len(s.queue), err)
 		}
 	})
 }
@@ -126,14 +118,14 @@ func TestPollRetriesMissedTickUntilOverdue(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		due := time.Now().Add(2 * time.Hour)
-		if logged, at := s.pollUntil(due.Add(time.Hour), longJob); !strings.Contains(logged, "job failing") || len(s.invoked) < 3 {
-			t.Errorf("after %d invocations, logged %q at %s", len(s.invoked), logged, at)
+		if logged, at := s.pollUntil(due.Add(time.Hour)); !strings.Contains(logged, "job failing") || len(s.queue) < 3 {
+			t.Errorf("after %d invocations, logged %q at %s", len(s.queue), logged, at)
 		}
-		for time.Since(due) < 48*time.Hour && !strings.Contains(s.pollJob(longJob, false), "job overdue") {
+		for time.Since(due) < 48*time.Hour && !strings.Contains(s.pollLog(), "job overdue") {
 			time.Sleep(overdue.Every)
 		}
-		if late := time.Since(due) - longJob.FinishWithin; late < 0 || late > 3*overdue.Every || len(s.invoked) < 5 || len(s.invoked) > 20 {
-			t.Errorf("overdue %s after FinishWithin, with %d invocations", late, len(s.invoked))
+		if late := time.Since(due) - longJob.FinishWithin; late < 0 || late > 3*overdue.Every || len(s.queue) < 5 || len(s.queue) > 20 {
+			t.Errorf("overdue %s after FinishWithin, with %d invocations", late, len(s.queue))
 		}
 	})
 }
@@ -143,8 +135,9 @@ func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
 	inLongStack(t, func(s *longStack) {
 		s.yield(time.Now())
 		time.Sleep(overdue.Every)
-		if s.pollJob(longJob, true); len(s.invoked) != 1 {
-			t.Errorf("%d invocations, want 1", len(s.invoked))
+		s.DeployJob(manifest.Job{Spec: longJob, Disabled: true})
+		if s.pollLog(); len(s.queue) != 1 {
+			t.Errorf("%d invocations, want 1", len(s.queue))
 		}
 	})
 }
@@ -152,36 +145,34 @@ func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
 func TestMissingManifestMeansNoJobsYet(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
-		s.cloud.Cloud.Stack = "another"
+		s.Account.Cloud.Stack = "another"
 		s.wantInvoked(s.yield(time.Now()), 0)
-		s.pollJob(longJob, false)
-		s.cloud.Cloud.Stack = accounttest.Stack
-		if s.nextMinute(); len(s.invoked) != 1 {
-			t.Errorf("%d invocations after the manifest was created, want 1", len(s.invoked))
+		s.pollLog()
+		s.Account.Cloud.Stack = installation.Name
+		if s.nextMinute(); len(s.queue) != 1 {
+			t.Errorf("%d invocations after the manifest was created, want 1", len(s.queue))
 		}
 	})
 }
 
-// nextMinute waits a minute and sends the event of a stack that has a job with FinishWithin.
+// nextMinute waits a minute, clears the observer's log and sends the event of its schedule.
 func (s *longStack) nextMinute() {
 	s.Helper()
 	time.Sleep(overdue.WorkEvery)
-	input, err := json.Marshal(overdue.Input{
-		Jobs:      []overdue.JobEntry{overdue.NewJob(longJob, 0, false), overdue.NewJob(weekly, 0, false)},
-		Schedules: map[string]string{longJob.Name: longJob.Schedule}, Time: time.Now().Format(time.RFC3339),
-	})
-	if err = errors.Join(err, s.send(string(input))); err != nil {
-		s.Fatal(err)
-	}
+	s.TakeObserverLog()
+	s.SendCheck()
+	s.Settle()
+	s.Must(errors.Join(s.TakeObserverErrors()...))
 }
 
 func TestOnlyEveryTenthMinuteChecksAllJobs(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
+		s.DeployJob(manifest.Job{Spec: weekly})
 		for minute := 1; minute <= 30; minute++ {
 			s.nextMinute()
-			if full := minute%10 == 0; strings.Contains(s.log.String(), "jobs=2") != full || !full && s.log.Len() > 0 || minute < 10 && s.reads > 0 {
-				t.Fatalf("minute %d: %d manifest reads, log %q", minute, s.reads, &s.log)
+			if full := minute%10 == 0; strings.Contains(s.ObserverLog(), "jobs=2") != full || !full && s.ObserverLog() != "" || minute < 10 && s.reads > 0 {
+				t.Fatalf("minute %d: %d manifest reads, log %q", minute, s.reads, s.ObserverLog())
 			}
 		}
 	})
@@ -192,9 +183,9 @@ func TestMinuteCheckLogsErrors(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		s.yield(time.Now())
-		s.cloud.Fail("GetParametersByPath", "throttled")
-		if s.nextMinute(); !strings.Contains(s.log.String(), "throttled") {
-			t.Errorf("log %q", &s.log)
+		s.Account.Fail("GetParametersByPath", "throttled")
+		if s.nextMinute(); !strings.Contains(s.ObserverLog(), "throttled") {
+			t.Errorf("log %q", s.ObserverLog())
 		}
 	})
 }

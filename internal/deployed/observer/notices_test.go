@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -13,10 +13,10 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 var errConnection = errors.New("connection refused")
@@ -56,14 +56,14 @@ func failsEarly(page int) error {
 }
 
 func wantOneAlert(s *stack, words ...string) {
-	s.T.Helper()
+	s.Helper()
 	all := s.alertsSince(0)
 	if len(all) != 1 {
-		s.T.Fatalf("got the alerts %v, want one", all)
+		s.Fatalf("got the alerts %v, want one", all)
 	}
 	for _, word := range words {
 		if !strings.Contains(all[0].subject+all[0].text, word) {
-			s.T.Errorf("%q not found in:\n%s\n%s", word, all[0].subject, all[0].text)
+			s.Errorf("%q not found in:\n%s\n%s", word, all[0].subject, all[0].text)
 		}
 	}
 }
@@ -91,10 +91,10 @@ func TestWorkLeftCausesOneAlertWhoseCommandFinishesIt(t *testing.T) {
 			wantOneAlert(s, append(c.words, "completed with work left", `cursor "2"`, "swallowed exception", "solotick run report --tick 2000-01-03T02:00:00Z --force\n")...)
 			pages.take()
 			_, err := s.run(events.Tick{Time: night, Source: events.KindManual, Force: true, Rerun: "operator"})
-			s.must(err)
+			s.Must(err)
 			until(90 * time.Minute)
 			if got, left := pages.take(), s.look(); !slices.Equal(got, c.rerun) || len(left.Undone) > 0 || left.Ignored != nil {
-				s.T.Errorf("the rerun handled %v, want %v; notices: %v", got, c.rerun, left)
+				s.Errorf("the rerun handled %v, want %v; notices: %v", got, c.rerun, left)
 			}
 			wantOneAlert(s)
 		})
@@ -112,7 +112,7 @@ func TestTickWithWorkLeftIsNoRecovery(t *testing.T) {
 	}}, func(s *stack) {
 		until(80 * time.Minute)
 		if all := s.alertsSince(0); len(all) != 2 || !strings.HasSuffix(all[0].subject, "failing") || !strings.HasSuffix(all[1].subject, "work left") {
-			s.T.Errorf("got %v, want failing and then work left", all)
+			s.Errorf("got %v, want failing and then work left", all)
 		}
 	})
 }
@@ -134,7 +134,7 @@ func TestIgnoredErrorsAlertOnceADay(t *testing.T) {
 			until(day - time.Minute)
 			wantOneAlert(s, words, errConnection.Error())
 			if until(day + 30*time.Minute); len(s.alertsSince(0)) != 2 || !s.completed(day) {
-				s.T.Errorf("got %v, want a second alert after a day", s.alertsSince(0))
+				s.Errorf("got %v, want a second alert after a day", s.alertsSince(0))
 			}
 		})
 	}
@@ -177,7 +177,7 @@ func TestOverdueAlertNamesWaitAndComesInTime(t *testing.T) {
 		until(32 * time.Minute)
 		wantOneAlert(s, "is overdue", "asked to wait until 2000-01-03T02:40:0", "the observer continues it then")
 		if !s.completes(0, 90*time.Minute) {
-			s.T.Error("the observer did not continue the tick")
+			s.Error("the observer did not continue the tick")
 		}
 	})
 }
@@ -198,19 +198,19 @@ func TestDataThatCatchUpDropsCausesOneAlert(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPipeline(t, []job.Spec{source("import", 6*time.Hour), report}, func(p *pipeline) {
-				p.locked(func() { p.checkEvery = overdue.Every })
+				p.checkEvery(overdue.Every)
 				until(30 * time.Minute)
-				p.must(p.pauseFor("import", c.outage-time.Minute))
+				p.Must(p.pauseFor("import", c.outage-time.Minute))
 				if until(255 * time.Minute); c.skip {
-					p.must(p.skip("report", night.Add(4*time.Hour)))
+					p.Must(p.skip("report", night.Add(4*time.Hour)))
 				}
 				until(390 * time.Minute)
 				got := slices.DeleteFunc(p.alertsSince(0), func(a sentAlert) bool { return !strings.Contains(a.text, "CatchUp") })
 				if len(got) != c.alerts {
-					p.T.Fatalf("got %v, want %d alerts about CatchUp", p.alertsSince(0), c.alerts)
+					p.Fatalf("got %v, want %d alerts about CatchUp", p.alertsSince(0), c.alerts)
 				}
 				if c.alerts > 0 && !strings.Contains(got[0].text, "solotick run report --tick 2000-01-03T05:00:00Z --force\n") {
-					p.T.Error(got[0].text)
+					p.Error(got[0].text)
 				}
 			})
 		})
@@ -219,11 +219,9 @@ func TestDataThatCatchUpDropsCausesOneAlert(t *testing.T) {
 
 func TestNoticesRaisePerJobAlarmBriefly(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		spec := job.Spec{Name: jobName, Schedule: "cron(0 0 1 6 ? *)"}
-		m := w.monitor(accounttest.New(), overdue.NewJob(spec, 0, false))
-		w.env = nil
-		w.restart()
+		s.DeployJob(manifest.Job{Spec: spec})
 		time.Sleep(time.Hour)
 		var pages pageLog
 		for _, work := range []singleton.Work{
@@ -232,11 +230,11 @@ func TestNoticesRaisePerJobAlarmBriefly(t *testing.T) {
 			},
 			func(context.Context, *singleton.Run) error { return nil },
 		} {
-			_, _ = singleton.Do(w.Context(), w.locks, spec, events.Tick{Time: time.Now().Truncate(time.Hour)}, work) // the first run fails
+			_, _ = singleton.Do(s.Context(), s.Locks, spec, events.Tick{Time: time.Now().Truncate(time.Hour)}, work) // the first run fails
 		}
 		for i, want := range []bool{true, false} {
-			if m.poll(time.Duration(i+1) * overdue.Every); strings.Contains(w.log.String(), `msg="job overdue"`) != want {
-				w.Errorf("check %d: %s", i, &w.log)
+			if s.poll(time.Duration(i+1) * overdue.Every); strings.Contains(s.ObserverLog(), `msg="job overdue"`) != want {
+				s.Errorf("check %d: %s", i, s.ObserverLog())
 			}
 		}
 	})

@@ -1,146 +1,57 @@
-package observer
+package observer_test
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/locktest"
-	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// weekly is the monitored job.
-var weekly = job.Spec{Name: "weekly", Schedule: "cron(0 2 ? * SAT *)", Timeout: 5 * time.Minute}
+var (
+	weekly = job.Spec{Name: "weekly", Schedule: "cron(0 2 ? * SAT *)", Timeout: 5 * time.Minute}
+	daily  = job.Spec{Name: weekly.Name, Schedule: nightlyCron, Timeout: weekly.Timeout} // the same job on another schedule
+)
 
-type world struct {
-	*testing.T
-	o      *Observer
-	client *dynamodb.Client
-	locks  *lockkit.LockTable
-	log    bytes.Buffer
-
-	env     map[string]string
-	aws     aws.Config
-	stack   *stackJobs
-	invoker Invoker // replaces Lambda unless nil
-
-	cloud    *accounttest.Account // serves the stack's manifest, schedules and functions
-	schedule accounttest.Object   // overrides fields of every job's schedule
+// send clears the observer's log, and passes an input to the observer.
+func (f *stepped) send(input string) error {
+	f.TakeObserverLog()
+	return f.Observer.Handle(f.Context(), json.RawMessage(input))
 }
 
-func inWorld(t *testing.T, test func(w *world)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(newWorld(t)) })
-}
-
-func newWorld(t *testing.T) *world {
-	t.Helper()
-	client := locktest.New().Client()
-	if err := locktest.CreateTable(t.Context(), client, "locks", "pk", "sk"); err != nil {
-		t.Fatal(err)
-	}
-	locks, err := lockkit.New(client, "locks")
-	if err != nil {
-		t.Fatal(err)
-	}
-	w := &world{T: t, client: client, locks: locks, env: map[string]string{}, cloud: accounttest.New(), schedule: accounttest.Object{}}
-	w.stack = newStackJobs(&wiring.App{AWS: w.cloud.Config(), Logger: slog.New(slog.NewTextHandler(&w.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}, "", "")
-	w.restart()
-	return w
-}
-
-// restart creates the observer with the current variables and AWS configuration.
-func (w *world) restart() {
-	w.Helper()
-	app := &wiring.App{Locks: w.locks, PartitionKey: "pk", SortKey: "sk", AWS: w.aws, Logger: w.stack.app.Logger}
-	o, err := New(func(name string) string { return w.env[name] }, app, w.client)
-	if err != nil {
-		w.Fatal(err)
-	}
-	if installed, is := o.Jobs.(*installationJobs); is {
-		installed.stack = w.stack
-	} else {
-		o.Jobs = w.stack
-	}
-	if w.o = o; w.invoker != nil {
-		o.Invoker = w.invoker
-	}
-}
-
-// deploySchedules creates the schedules of an input. Each is named after its expression.
-func (w *world) deploySchedules(input string) {
-	var in overdue.Input
-	_ = json.Unmarshal([]byte(input), &in) // other inputs have no schedules
-	for _, name := range in.Schedules {
-		maps.Copy(w.cloud.Schedule(name, name, "", ""), w.schedule)
-	}
-}
-
-func (w *world) send(input string) error {
-	w.deploySchedules(input)
-	w.log.Reset()
-	return w.o.Handle(w.Context(), json.RawMessage(input))
-}
-
-// complete runs a job and completes a tick.
-func (w *world) complete(spec job.Spec) {
-	w.Helper()
-	tick := events.Tick{Time: time.Now().Truncate(time.Second), Source: events.KindSchedule}
-	res, err := singleton.Do(w.Context(), w.locks, spec, tick, func(context.Context, *singleton.Run) error { return nil })
-	if err != nil || res.Outcome != singleton.Completed {
-		w.Fatal(res, err)
-	}
-}
-
-// pollJob runs one observer poll and returns the messages logged for the job, except its health.
-func (w *world) pollJob(spec job.Spec, disabled bool) string {
-	w.Helper()
-	input, err := json.Marshal(overdue.Input{Jobs: []overdue.JobEntry{overdue.NewJob(spec, 0, disabled)}, Schedules: map[string]string{spec.Name: spec.Schedule}})
-	if err != nil {
-		w.Fatal(err)
-	}
-	if err := w.send(string(input)); err != nil {
-		w.Fatal(err)
-	}
-	lines := strings.Split(strings.TrimSpace(w.log.String()), "\n")
+// pollLog runs a full check of a stack with one job, and returns the lines about the job, except its health.
+func (f *stepped) pollLog() string {
+	f.Helper()
+	f.TakeObserverLog()
+	f.Must(f.Check())
+	lines := strings.Split(strings.TrimSpace(f.ObserverLog()), "\n")
 	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, `msg="job health"`) })
 	last := len(lines) - 1
 	if !strings.Contains(lines[last], `msg="jobs looked after" jobs=1`) {
-		w.Errorf("the poll's last log line is %q", lines[last])
+		f.Errorf("the poll's last log line is %q", lines[last])
 	}
 	return strings.Join(lines[:last], "\n")
 }
 
 // pollUntil polls every ten minutes and returns the first message about the job and its time.
-func (w *world) pollUntil(end time.Time, spec job.Spec) (string, time.Time) {
-	w.Helper()
+func (f *stepped) pollUntil(end time.Time) (string, time.Time) {
+	f.Helper()
 	for ; time.Now().Before(end); time.Sleep(overdue.Every) {
-		if logged := w.pollJob(spec, false); logged != "" {
+		if logged := f.pollLog(); logged != "" {
 			return logged, time.Now()
 		}
 	}
@@ -149,35 +60,36 @@ func (w *world) pollUntil(end time.Time, spec job.Spec) (string, time.Time) {
 
 func TestObserverStoresEachEventOnce(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
+		var log strings.Builder
+		s.Observer.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		files, err := filepath.Glob("../../../events/testdata/outbound/*.json")
 		if err != nil || len(files) != 5 {
-			w.Fatalf("%v, %v", files, err)
+			s.Fatalf("%v, %v", files, err)
 		}
 		for _, f := range files {
 			raw, err := os.ReadFile(f)
-			if err != nil {
-				w.Fatal(err)
-			}
+			s.Must(err)
 			for range 2 {
-				if err := w.send(string(raw)); err != nil {
-					w.Errorf("%s: %v", f, err)
+				log.Reset()
+				if err := s.send(string(raw)); err != nil {
+					s.Errorf("%s: %v", f, err)
 				}
 			}
-			if !strings.Contains(w.log.String(), "kept=false") {
-				w.Errorf("%s: the second time: %s", f, w.log.String())
+			if !strings.Contains(log.String(), "kept=false") {
+				s.Errorf("%s: the second time: %s", f, &log)
 			}
 		}
-		entries, err := w.o.History.List(w.Context(), "nightly-report", history.Query{})
+		entries, err := s.Observer.History.List(s.Context(), "nightly-report", history.Query{})
 		if err != nil || len(entries) != 4 { // a run's end replaces its start
-			w.Errorf("%d entries, %v", len(entries), err)
+			s.Errorf("%d entries, %v", len(entries), err)
 		}
 	})
 }
 
 func TestObserverRejectsInvalidInput(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		for input, want := range map[string]string{
 			`{}`:                  `an event with source ""`,
 			`{"source":"aws.s3"}`: `an event with source "aws.s3"`,
@@ -185,16 +97,16 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 			`{"overdue":[{"schedule":"rate(1 day)"}]}`: `invalid job ""`,
 			`7`: "invalid EventBridge envelope",
 		} {
-			if err := w.send(input); err == nil || !strings.Contains(err.Error(), want) {
-				w.Errorf("%s: got %v, want %s", input, err, want)
+			if err := s.send(input); err == nil || !strings.Contains(err.Error(), want) {
+				s.Errorf("%s: got %v, want %s", input, err, want)
 			}
 		}
-		if err := w.send(`{"source":"solotick","id":"1","detail-type":"of tomorrow","detail":{}}`); err != nil || !strings.Contains(w.log.String(), "event skipped") {
-			w.Errorf("event from a newer producer: %v, %s", err, w.log.String())
+		if err := s.send(`{"source":"solotick","id":"1","detail-type":"of tomorrow","detail":{}}`); err != nil || !strings.Contains(s.ObserverLog(), "event skipped") {
+			s.Errorf("event from a newer producer: %v, %s", err, s.ObserverLog())
 		}
 		for _, older := range []string{`{"overdue":["weekly"]}`, `{"overdue":[{"job":"weekly","expected_interval_s":691200}]}`} {
-			if err := w.send(older); err != nil || !strings.Contains(w.log.String(), "deploy the stack again") {
-				w.Errorf("input from an older stack: %v, %s", err, w.log.String())
+			if err := s.send(older); err != nil || !strings.Contains(s.ObserverLog(), "deploy the stack again") {
+				s.Errorf("input from an older stack: %v, %s", err, s.ObserverLog())
 			}
 		}
 	})
@@ -202,11 +114,11 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 
 func TestInvalidEntryRaisesOnlyItsOwnAlarm(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		for entry, want := range map[string]string{`{"job":"j","schedule":"rate(1 day)"}`: "takes_s 0", `{"job":"j","schedule":"@daily","takes_s":60}`: "@daily"} {
-			err := w.send(`{"overdue":[` + entry + `]}`)
-			if log := w.log.String(); err != nil || !strings.Contains(log, `msg="job overdue" job=j`) || !strings.Contains(log, want) || !strings.Contains(log, "jobs looked after") {
-				w.Errorf("%s: error %v, log %s", entry, err, log)
+			err := s.send(`{"overdue":[` + entry + `]}`)
+			if log := s.ObserverLog(); err != nil || !strings.Contains(log, `msg="job overdue" job=j`) || !strings.Contains(log, want) || !strings.Contains(log, "jobs looked after") {
+				s.Errorf("%s: error %v, log %s", entry, err, log)
 			}
 		}
 	})
@@ -215,69 +127,68 @@ func TestInvalidEntryRaisesOnlyItsOwnAlarm(t *testing.T) {
 func TestObserverReportsMissedTick(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inWorld(t, func(w *world) { // starts at midnight on Saturday, 2000-01-01
-		if logged, at := w.pollUntil(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC), weekly); !strings.Contains(logged, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
-			w.Errorf("before the first run: got %q at %s", logged, at)
+	inAlarmStack(t, func(s *stepped) { // starts at midnight on Saturday, 2000-01-01
+		if logged, at := s.pollUntil(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC)); !strings.Contains(logged, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
+			s.Errorf("before the first run: got %q at %s", logged, at)
 		}
-		w.complete(weekly) // manual run
-		if logged, at := w.pollUntil(time.Date(2000, 1, 8, 2, 6, 0, 0, time.UTC), weekly); logged != "" {
-			w.Errorf("after the manual run: %q at %s", logged, at)
+		s.complete(weekly) // manual run
+		if logged, at := s.pollUntil(time.Date(2000, 1, 8, 2, 6, 0, 0, time.UTC)); logged != "" {
+			s.Errorf("after the manual run: %q at %s", logged, at)
 		}
-		if logged, _ := w.pollUntil(time.Date(2000, 1, 9, 0, 0, 0, 0, time.UTC), weekly); !strings.Contains(logged, "due=2000-01-08T02:00:00.000Z last_completed=2000-01-01T02:10:00.000Z") {
-			w.Errorf("a week later: %q", logged)
+		if logged, _ := s.pollUntil(time.Date(2000, 1, 9, 0, 0, 0, 0, time.UTC)); !strings.Contains(logged, "due=2000-01-08T02:00:00.000Z last_completed=2000-01-01T02:10:00.000Z") {
+			s.Errorf("a week later: %q", logged)
 		}
-		w.complete(weekly)
-		if logged := w.pollJob(weekly, false); logged != "" {
-			w.Errorf("after a completed tick: %q", logged)
+		s.complete(weekly)
+		if logged := s.pollLog(); logged != "" {
+			s.Errorf("after a completed tick: %q", logged)
 		}
-	})
+	}, weekly)
 }
 
 func TestScheduleChangeRestartsMonitoring(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		w.complete(weekly)
-		w.pollJob(weekly, false)
+	inAlarmStack(t, func(s *stepped) {
+		s.complete(weekly)
+		s.pollLog()
 		time.Sleep(2*24*time.Hour + 12*time.Hour)
-		daily := weekly
-		daily.Schedule = "cron(0 2 * * ? *)"
-		if logged, at := w.pollUntil(time.Date(2000, 1, 6, 0, 0, 0, 0, time.UTC), daily); !at.Equal(time.Date(2000, 1, 4, 2, 10, 0, 0, time.UTC)) {
-			w.Errorf("after changing to a daily schedule: got %q at %s", logged, at)
+		s.DeployJob(manifest.Job{Spec: daily})
+		if logged, at := s.pollUntil(time.Date(2000, 1, 6, 0, 0, 0, 0, time.UTC)); !at.Equal(time.Date(2000, 1, 4, 2, 10, 0, 0, time.UTC)) {
+			s.Errorf("after changing to a daily schedule: got %q at %s", logged, at)
 		}
+		s.DeployJob(manifest.Job{Spec: daily, Disabled: true})
 		for range 3 * 24 * 6 {
-			if logged := w.pollJob(daily, true); logged != "" {
-				w.Fatalf("while the schedule is disabled: got %q", logged)
+			if logged := s.pollLog(); logged != "" {
+				s.Fatalf("while the schedule is disabled: got %q", logged)
 			}
 			time.Sleep(overdue.Every)
 		}
-		if logged := w.pollJob(daily, false); logged != "" {
-			w.Errorf("after enabling the schedule: got %q", logged)
+		s.DeployJob(manifest.Job{Spec: daily})
+		if logged := s.pollLog(); logged != "" {
+			s.Errorf("after enabling the schedule: got %q", logged)
 		}
-	})
+	}, weekly)
 }
 
 func TestPausedJobIsNotOverdue(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		daily := weekly
-		daily.Schedule = "cron(0 2 * * ? *)"
-		w.pollJob(daily, false)
+	inAlarmStack(t, func(s *stepped) {
+		s.pollLog()
 		end := time.Date(2000, 1, 5, 12, 5, 0, 0, time.UTC)
-		if _, err := w.o.controls.Pause(w.Context(), daily.Name, control.Pause{By: "ana", Why: "moving", Until: end}); err != nil {
-			w.Fatal(err)
+		if _, err := s.controls.Pause(s.Context(), daily.Name, control.Pause{By: "ana", Why: "moving", Until: end}); err != nil {
+			s.Fatal(err)
 		}
 		for ; time.Now().Before(end); time.Sleep(overdue.Every) {
-			if got := w.pollJob(daily, false); !strings.Contains(got, `level=INFO msg="job paused" job=weekly`) || !strings.Contains(got, "by=ana") || strings.Contains(got, "overdue") {
-				w.Fatalf("while it is paused: %s", got)
+			if got := s.pollLog(); !strings.Contains(got, `level=INFO msg="job paused" job=weekly`) || !strings.Contains(got, "by=ana") || strings.Contains(got, "overdue") {
+				s.Fatalf("while it is paused: %s", got)
 			}
 		}
 		// Once the pause expires, the observer expects the job to complete its next tick.
-		if logged, at := w.pollUntil(end.AddDate(0, 0, 3), daily); !strings.Contains(logged, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
-			w.Errorf("after the pause: %q at %s", logged, at)
+		if logged, at := s.pollUntil(end.AddDate(0, 0, 3)); !strings.Contains(logged, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
+			s.Errorf("after the pause: %q at %s", logged, at)
 		}
-	})
+	}, daily)
 }
 
 // A pause can start and end between two polls.
@@ -294,11 +205,9 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 		{-time.Hour, -2 * time.Minute, due},
 	} {
 		for _, expires := range []bool{true, false} {
-			inWorld(t, func(w *world) {
-				daily := weekly
-				daily.Schedule = "cron(0 2 * * ? *)"
+			inAlarmStack(t, func(s *stepped) {
 				time.Sleep(time.Until(due.AddDate(0, 0, -1)))
-				w.complete(daily) // the job's last run
+				s.complete(daily) // the job's last run
 				p, logged := control.Pause{By: "ana", Why: "moving"}, ""
 				if expires {
 					p.Until = due.Add(c.end)
@@ -307,58 +216,44 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 					switch now := time.Now(); {
 					case now.Equal(due.Add(c.begin)):
 						var err error
-						if p, err = w.o.controls.Pause(w.Context(), daily.Name, p); err != nil {
-							w.Fatal(err)
+						if p, err = s.controls.Pause(s.Context(), daily.Name, p); err != nil {
+							s.Fatal(err)
 						}
 					case now.Equal(due.Add(c.end)) && !expires:
-						w.resume(daily.Name, p)
+						s.Must(s.controls.Resume(s.Context(), daily.Name, p.ID))
+						s.Must(s.Publish(s.Context(), events.ControlChanged{Header: events.Header{Job: daily.Name, At: now}, Control: events.ControlResume, ControlID: p.ID, By: "ben"}))
+						s.Must(s.DeliverHeld())
 					case now.Minute()%10 == 5:
-						logged = w.pollJob(daily, false)
+						logged = s.pollLog()
 					}
 				}
 				if want := "due=" + c.missed.Format("2006-01-02T15:04:05"); !strings.Contains(logged, want) {
-					w.Errorf("paused from %s to %s, expires %t: %q, want %s", c.begin, c.end, expires, logged, want)
+					s.Errorf("paused from %s to %s, expires %t: %q, want %s", c.begin, c.end, expires, logged, want)
 				}
-			})
+			}, daily)
 		}
-	}
-}
-
-// resume ends a pause as `solotick resume` does.
-func (w *world) resume(name string, p control.Pause) {
-	w.Helper()
-	if err := w.o.controls.Resume(w.Context(), name, p.ID); err != nil {
-		w.Fatal(err)
-	}
-	detail, err := events.EncodeDetail(events.ControlChanged{
-		Header: events.Header{Job: name, At: time.Now()}, Control: events.ControlResume, ControlID: p.ID, By: "ben",
-	})
-	if err != nil {
-		w.Fatal(err)
-	}
-	if err := w.send(fmt.Sprintf(`{"source": %q, "id": "resumed", "detail-type": %q, "detail": %s}`, events.Source, events.TypeControlChanged, detail)); err != nil {
-		w.Fatal(err)
 	}
 }
 
 func TestManualRunDoesNotShiftRate(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
+	inAlarmStack(t, func(s *stepped) {
 		rate := weekly
 		rate.Schedule = "rate(1 day)"
-		w.pollJob(rate, false)
+		s.DeployJob(manifest.Job{Spec: rate})
+		s.pollLog()
 		time.Sleep(3 * time.Hour)
 		delivered := time.Now()
 		for _, source := range []events.Kind{events.KindSchedule, events.KindManual} {
-			w.complete(rate)
+			s.complete(rate)
 			d := events.RunEnded{Header: events.Header{Job: rate.Name, Tick: time.Now(), RunID: string(source), At: time.Now()}, Began: time.Now(), Outcome: "completed", TickSource: source}
-			if _, err := w.o.History.Put(w.Context(), events.Envelope{ID: string(source), Detail: d}); err != nil {
-				w.Fatal(err)
+			if _, err := s.Observer.History.Put(s.Context(), events.Envelope{ID: string(source), Detail: d}); err != nil {
+				s.Fatal(err)
 			}
 			time.Sleep(5 * time.Hour)
 		}
-		if logged, at := w.pollUntil(delivered.AddDate(0, 0, 5), rate); !at.Equal(delivered.Add(24*time.Hour+10*time.Minute)) || !strings.Contains(logged, "job overdue") {
-			w.Errorf("got %q at %s, want overdue ten minutes after tick %s", logged, at, delivered.AddDate(0, 0, 1))
+		if logged, at := s.pollUntil(delivered.AddDate(0, 0, 5)); !at.Equal(delivered.Add(24*time.Hour+10*time.Minute)) || !strings.Contains(logged, "job overdue") {
+			s.Errorf("got %q at %s, want overdue ten minutes after tick %s", logged, at, delivered.AddDate(0, 0, 1))
 		}
 	})
 }
@@ -366,37 +261,12 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 // A corrupt lock blocks every run, so the job misses its ticks.
 func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		w.pollJob(weekly, false)
-		item := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#weekly"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}, "owner": &types.AttributeValueMemberN{Value: "7"}}
-		if _, err := w.client.PutItem(w.Context(), &dynamodb.PutItemInput{TableName: aws.String("locks"), Item: item}); err != nil {
-			w.Fatal(err)
-		}
+	inAlarmStack(t, func(s *stepped) {
+		s.pollLog()
+		s.corrupt(weekly.Name, lockkit.AttrOwner, &types.AttributeValueMemberN{Value: "7"})
 		time.Sleep(3 * time.Hour)
-		if logged := w.pollJob(weekly, false); !strings.Contains(logged, "job overdue") {
-			w.Errorf("%q", logged)
+		if logged := s.pollLog(); !strings.Contains(logged, "job overdue") {
+			s.Errorf("%q", logged)
 		}
-	})
+	}, weekly)
 }
-
-// eventLog collects a run's events. A run publishes its start concurrently with its end.
-type eventLog struct {
-	mu      sync.Mutex
-	details []events.Detail
-}
-
-func (l *eventLog) Publish(_ context.Context, details ...events.Detail) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.details = append(l.details, details...)
-	return nil
-}
-
-const (
-	hourlyCron = "cron(0 * * * ? *)"
-	second     = time.Second
-	minute     = time.Minute
-	hour       = time.Hour
-)
-
-var errExport = errors.New("export failed")

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -243,14 +243,21 @@ func TestPagerDutyRecipeOpensAndResolvesIncidents(t *testing.T) {
 	var phases [3][][]byte
 	inRouted(t, func(r *routed) {
 		phase := 0
-		r.rule = func(event []byte) { phases[phase] = append(phases[phase], event) }
+		var mu sync.Mutex
+		deliver := r.Account.Cloud.Rule
+		r.Account.Cloud.Rule = func(event []byte) {
+			mu.Lock()
+			defer mu.Unlock()
+			phases[phase] = append(phases[phase], event)
+			deliver(event)
+		}
 		billing, index, other, untagged := r.add("billing", "payments"), r.add("index", "search"), r.add("other", "unlisted"), r.add("untagged", "")
 		mail := r.add("mail", "payments")
-		r.run(billing, time.Now(), errors.New("\", \"event_action\": \"resolve\\\n"+strings.Repeat("long ", 2000)))
+		r.run(billing, tickNow(), errors.New("\", \"event_action\": \"resolve\\\n"+strings.Repeat("long ", 2000)))
 		r.fail(index)
 		r.fail(other)
 		r.fail(untagged)
-		_, err := singleton.Do(r.Context(), r.locks, mail, events.Tick{Time: time.Now()}, func(ctx context.Context, run *singleton.Run) error {
+		_, err := singleton.Do(r.Context(), r.Locks, mail, events.Tick{Time: time.Now()}, func(ctx context.Context, run *singleton.Run) error {
 			return singleton.Items(ctx, run, singleton.Loop[string]{
 				List: func(context.Context, string) ([]string, bool, error) { return []string{"a", "b"}, false, nil },
 				Key:  func(item string) string { return item },
@@ -269,11 +276,9 @@ func TestPagerDutyRecipeOpensAndResolvesIncidents(t *testing.T) {
 		r.complete(billing)
 		r.complete(other)
 		r.complete(untagged)
-		delete(r.account.Functions, "index")
+		delete(r.Account.Functions, "index")
 		r.check("resolve billing recovered payments", "resolve index disappeared search", "resolve other recovered unlisted", "resolve untagged recovered")
-		if err := errors.Join(r.handle(`{"test_alert":{}}`), r.handle(`{"test_alert":{"job":"mail","function":"mail"}}`)); err != nil {
-			r.Fatal(err)
-		}
+		r.Must(errors.Join(r.handle(`{"test_alert":{}}`), r.handle(`{"test_alert":{"job":"mail","function":"mail"}}`)))
 		r.want("trigger mail test payments", "trigger untagged jobs test")
 
 		phase++

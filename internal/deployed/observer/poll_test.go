@@ -1,49 +1,45 @@
-package observer
+package observer_test
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
-
-// unreachable is the latency of a service as seen from a VPC without a route to it.
-const unreachable = time.Hour
 
 func TestPartsOfPollFailSeparately(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		inject            func(*monitored)
+		inject            func(*longStack)
 		invoked, messages int
 	}{
-		"alert states": {func(m *monitored) {
-			messages, _ := m.o.Alerts.(Messages)
+		"alert states": {func(s *longStack) {
+			messages, _ := s.Observer.Alerts.(observer.Messages)
 			messages.Table.Name = "missing"
-			m.o.Alerts = messages
+			s.Observer.Alerts = messages
 		}, 1, 0},
-		"topic":    {func(m *monitored) { m.account.Deny = "Publish" }, 1, 0},
-		"manifest": {func(m *monitored) { m.cloud.Latency = unreachable }, 0, 1},
-		"history": {func(m *monitored) {
+		"topic":    {func(s *longStack) { s.Account.Deny = "Publish" }, 1, 0},
+		"manifest": {func(s *longStack) { s.Account.Hang = "GetParametersByPath" }, 0, 1},
+		"history": {func(s *longStack) {
 			var err error
-			if m.o.History, err = history.New(m.client, history.Config{Table: "missing", PartitionKey: "pk", SortKey: "sk"}); err != nil {
-				m.Fatal(err)
+			if s.Observer.History, err = history.New(s.DB.Client(), history.Config{Table: "missing", PartitionKey: "pk", SortKey: "sk"}); err != nil {
+				s.Fatal(err)
 			}
 		}, 1, 1},
 	} {
 		inLongStack(t, func(s *longStack) {
-			m := s.monitor(accounttest.New(), overdue.NewJob(longJob, 0, false), overdue.NewJob(weekly, 0, false))
+			s.shareMonitoring()
+			s.DeployJob(manifest.Job{Spec: weekly})
 			s.yield(time.Now())
-			m.run(weekly, time.Now(), errors.New("disk full"))
+			s.fail(weekly)
 			time.Sleep(overdue.Every)
-			test.inject(m)
-			ctx, cancel := context.WithTimeout(s.Context(), 5*time.Minute)
-			defer cancel()
-			if err := s.o.Handle(ctx, []byte(m.input)); err == nil || len(s.invoked) != test.invoked || len(m.account.Messages) != test.messages {
-				s.Errorf("without the %s: %d invocations, %d messages, error %v", name, len(s.invoked), len(m.account.Messages), err)
+			test.inject(s)
+			if err := s.Check(); err == nil || len(s.queue) != test.invoked || len(s.Messages()) != test.messages {
+				s.Errorf("without the %s: %d invocations, %d messages, error %v", name, len(s.queue), len(s.Messages()), err)
 			}
 		})
 	}
@@ -52,11 +48,11 @@ func TestPartsOfPollFailSeparately(t *testing.T) {
 func TestUnreachableManifestDoesNotLoseHistory(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
-		s.cloud.Latency = unreachable
+		s.Account.Hang = "GetParametersByPath"
 		ctx, cancel := context.WithTimeout(s.Context(), 5*time.Minute)
 		defer cancel()
-		err := s.o.OnEvent(ctx, s.yield(time.Now()))
-		if entries, _ := s.o.History.List(s.Context(), longJob.Name, history.Query{}); err == nil || ctx.Err() != nil || len(entries) != 1 {
+		err := s.Observer.OnEvent(ctx, s.yield(time.Now()))
+		if entries, _ := s.Observer.History.List(s.Context(), longJob.Name, history.Query{}); err == nil || ctx.Err() != nil || len(entries) != 1 {
 			s.Errorf("%d entries, error %v", len(entries), err)
 		}
 	})

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 // This file has the random steps of TestRecoveryProperties: faults and an operator's commands.
 
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -39,8 +40,9 @@ func (p plan) actions() []func(*trial, *rand.Rand) {
 }
 
 // unreliableTransit loses, repeats and delays messages during the chaos.
-func (r *trial) unreliableTransit(salt int) (delays []time.Duration) {
-	rng := r.random(salt)
+func (r *trial) unreliableTransit(payload []byte) (delays []time.Duration) {
+	tick, _ := events.Decode(payload, time.Now()) // zero for an event of the bus
+	rng := r.random(tick.Partition + len(payload))
 	if !r.inChaos() {
 		return []time.Duration{below(rng, time.Second)}
 	}
@@ -53,7 +55,7 @@ func (r *trial) unreliableTransit(salt int) (delays []time.Duration) {
 func (r *trial) startTrouble(rng *rand.Rand) {
 	what := pick(rng, databaseDown, runsCrash, runsHang, initCrashes, scheduleDisabled, deliveriesLost, observerDown)
 	lasts := below(rng, stepTime)
-	r.tracef("FAULT %s for %s", what, lasts.Round(time.Second))
+	r.Note("FAULT %s for %s", what, lasts.Round(time.Second))
 	r.suffer(what, elapsed(), elapsed()+lasts)
 }
 
@@ -63,7 +65,7 @@ func (r *trial) breakTable(rng *rand.Rand) {
 		Operation: pick(rng, "GetItem", "UpdateItem", "UpdateItem", "TransactWriteItems"), Skip: rng.IntN(3), Count: 1 + rng.IntN(12), Wait: below(rng, 40*time.Second),
 		Kind: pick(rng, dynamotest.FaultConflict, dynamotest.FaultConflict, dynamotest.FaultDropAnswer, dynamotest.FaultLate, dynamotest.FaultFailBefore, dynamotest.FaultThrottle),
 	}
-	r.tracef("FAULT %s on %d of %s", f.Kind, f.Count, f.Operation)
+	r.Note("FAULT %s on %d of %s", f.Kind, f.Count, f.Operation)
 	r.suffer(tableUnreliable, elapsed(), elapsed()+lasts+f.Wait)
 	defer r.DB.Inject(f)()
 	time.Sleep(lasts)
@@ -71,18 +73,18 @@ func (r *trial) breakTable(rng *rand.Rand) {
 
 // haltInvocation kills or stalls a running invocation, wherever it is.
 func (r *trial) haltInvocation(rng *rand.Rand) {
-	var running []*invocation
+	var running []*simulation.Process
 	if !eventually(elapsed()+10*time.Minute, func() bool {
-		running = slices.DeleteFunc(r.invokedSince(0), func(i *invocation) bool { return i.ended.Load() || i.halted.Load() })
+		running = slices.DeleteFunc(r.invokedSince(0), func(i *simulation.Process) bool { return i.Ended() || i.Halted() })
 		return len(running) > 0
 	}) {
 		return
 	}
 	inv, stall := pick(rng, running...), pick(rng, 0, 20*time.Second, 3*time.Minute)
-	if r.tracef("FAULT halt the invocation of %s for %s", inv.arrived, stall); stall == 0 {
-		inv.kill()
+	if r.Note("FAULT halt the invocation of %s for %s", arrival(inv), stall); stall == 0 {
+		inv.Kill()
 	} else {
-		inv.stall(stall)
+		inv.Stall(stall)
 	}
 }
 
@@ -92,13 +94,15 @@ func (r *trial) recentTick(rng *rand.Rand) time.Time {
 }
 
 func (r *trial) repeatDelivery(rng *rand.Rand) {
-	r.invokeLater(r.encode(singletontest.At(r.recentTick(rng))))
+	r.send(singletontest.At(r.recentTick(rng)))
 }
 
 func (r *trial) deployPartitions(rng *rand.Rand) {
 	count := 1 + rng.IntN(maxPartitions)
-	r.tracef("OPERATOR deploy %d partitions", count)
-	r.locked(func() { r.fn.spec.Partitions = count })
+	r.Note("OPERATOR deploy %d partitions", count)
+	spec := r.deployed()
+	spec.Partitions = count
+	r.deploy(spec, elapsed())
 }
 
 // awaitTransaction returns while a transaction holds a lock item, or after five minutes.
@@ -114,39 +118,39 @@ func (r *trial) awaitTransaction() {
 func (r *trial) command(action events.Control, err error) {
 	var transient interface{ ErrorCode() string }
 	if r.operated(action, err) != nil && !r.has(tableUnreliable) && (errors.As(err, &transient) || errors.Is(err, control.ErrNoAnswer)) {
-		r.T.Errorf("%s failed at %s: %v", action, elapsed(), err)
+		r.Errorf("%s failed at %s: %v", action, elapsed(), err)
 	}
 }
 
 func (r *trial) stop(*rand.Rand) {
 	r.awaitTransaction()
-	if state, err := r.operator.Look(r.T.Context(), jobName); err == nil && state.Chain != nil {
-		r.command(events.ControlStop, r.operator.StopTick(r.T.Context(), jobName, "operator"))
+	if state, err := r.controls.Look(r.Context(), jobName); err == nil && state.Chain != nil {
+		r.command(events.ControlStop, r.controls.StopTick(r.Context(), jobName, "operator"))
 	} else if err == nil && state.Held() {
-		r.command(events.ControlStop, r.operator.Stop(r.T.Context(), jobName, state.Token, "operator"))
+		r.command(events.ControlStop, r.controls.Stop(r.Context(), jobName, state.Token, "operator"))
 	}
 }
 
 func (r *trial) renew(*rand.Rand) {
 	r.awaitTransaction()
-	r.command(events.ControlResume, r.operator.Renew(r.T.Context(), jobName))
+	r.command(events.ControlResume, r.controls.Renew(r.Context(), jobName))
 }
 
 // pauseAndResume pauses the job until the operator resumes it or the pause expires.
 func (r *trial) pauseAndResume(rng *rand.Rand) {
 	r.awaitTransaction()
 	lasts := time.Minute + below(rng, 7*time.Minute)
-	p, err := r.operator.Pause(r.T.Context(), jobName, control.Pause{By: "operator", Why: "incident", Until: time.Now().Add(lasts)})
+	p, err := r.controls.Pause(r.Context(), jobName, control.Pause{By: "operator", Why: "incident", Until: time.Now().Add(lasts)})
 	if r.command(events.ControlPause, err); err == nil && rng.IntN(2) == 0 {
 		time.Sleep(lasts / 2)
-		r.command(events.ControlResume, r.operator.Resume(r.T.Context(), jobName, p.ID))
+		r.command(events.ControlResume, r.controls.Resume(r.Context(), jobName, p.ID))
 	}
 }
 
 // awaitLock waits up to ten minutes until the job's lock or a partition's lock is suitable.
 func (r *trial) awaitLock(suitable func(control.State) bool) (_ control.State, found bool) {
 	for end := elapsed() + 10*time.Minute; elapsed() < end; time.Sleep(29 * time.Second) {
-		state, err := r.operator.Look(r.T.Context(), jobName)
+		state, err := r.controls.Look(r.Context(), jobName)
 		if err == nil && suitable(state) {
 			return state, true
 		}
@@ -162,14 +166,14 @@ func (r *trial) awaitLock(suitable func(control.State) bool) (_ control.State, f
 // release frees a lock even if its holder is alive. Fencing must protect the data.
 func (r *trial) release(*rand.Rand) {
 	if state, found := r.awaitLock(control.State.Held); found {
-		r.command(events.ControlRelease, r.operator.Release(r.T.Context(), state, "operator", "incident"))
+		r.command(events.ControlRelease, r.controls.Release(r.Context(), state, "operator", "incident"))
 	}
 }
 
 // edit stores the current cursor again, so that no row is skipped or repeated.
 func (r *trial) edit(*rand.Rand) {
 	if state, found := r.awaitLock(func(s control.State) bool { return !s.Held() && s.Cursor != "" }); found {
-		r.command(events.ControlSetCursor, r.operator.SetCursor(r.T.Context(), state, state.CursorTick, state.Cursor))
+		r.command(events.ControlSetCursor, r.controls.SetCursor(r.Context(), state, state.CursorTick, state.Cursor))
 	}
 }
 
@@ -177,13 +181,13 @@ func (r *trial) skip(*rand.Rand) {
 	if state, found := r.awaitLock(func(s control.State) bool { return s.Job == jobName && !s.Held() && !s.Unfinished().IsZero() }); found {
 		r.collectGap()
 		r.locked(func() { r.skipped = append(r.skipped, state.Unfinished()) })
-		_, err := r.operator.Skip(r.T.Context(), state, state.Unfinished())
+		_, err := r.controls.Skip(r.Context(), state, state.Unfinished())
 		r.command(events.ControlSkip, err)
 	}
 }
 
 func (r *trial) runTick(rng *rand.Rand) {
-	r.tracef("OPERATOR run")
+	r.Note("OPERATOR run")
 	r.run(events.Tick{Time: r.recentTick(rng)})
 }
 

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 // This file has the variant of TestRecoveryProperties' job that uses singleton.Items.
 
@@ -104,8 +104,8 @@ func (r *trial) checkSkipsReported(t *testing.T, tick time.Duration) {
 	var missing []row
 	if !eventually(elapsed()+45*time.Minute, func() bool {
 		time.Sleep(time.Minute)
+		all := r.allAlerts()
 		r.locked(func() {
-			all := slices.Concat(r.alerts, r.skipAlerts)
 			missing = slices.DeleteFunc(rowsIn(time.Time{}, night.Add(tick)), func(row row) bool {
 				return !row.invalid() || r.inGap(row.due) || slices.ContainsFunc(all, func(a sentAlert) bool { return strings.Contains(a.text, `Skipped "`+row.key) })
 			})

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 // This file has the job of TestRecoveryProperties, and the checks of its data.
 
@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -68,18 +69,18 @@ func (p plan) workTime(interval time.Duration) time.Duration {
 // rerunID returns the ID of the forced rerun that a run belongs to, or "". With the Queue policy,
 // the same invocation can continue with a scheduled tick.
 func rerunID(ctx context.Context, run *singleton.Run) string {
-	if tick := invocationOf(ctx).tick; tick.Time.Equal(run.Tick) {
+	if tick := simulation.ProcessOf(ctx).Tick; tick.Time.Equal(run.Tick) {
 		return tick.Rerun
 	}
 	return ""
 }
 
 func (r *trial) work(ctx context.Context, run *singleton.Run) error {
-	inv, rng := invocationOf(ctx), r.random(run.Partition)
-	if !inv.called.Swap(true) {
+	inv, rng := simulation.ProcessOf(ctx), r.random(run.Partition)
+	if _, again := r.called.LoadOrStore(inv, true); !again {
 		r.checkOrder(inv)
 	}
-	if inv.tick.Partitioned {
+	if inv.Tick.Partitioned {
 		r.locked(func() { r.opened = append(r.opened, run.Tick) })
 	}
 	if r.items {
@@ -130,17 +131,17 @@ func (r *trial) misbehave(ctx context.Context, run *singleton.Run) error {
 	if r.inChaos() {
 		chance = r.random(run.Partition).IntN(25)
 	}
-	switch inv := invocationOf(ctx); {
+	switch inv := simulation.ProcessOf(ctx); {
 	case r.has(databaseDown), chance == 0, chance == 1:
 		return errDown
 	case r.has(runsCrash), chance == 2:
-		inv.kill()
+		inv.Kill()
 		return errDown
 	case r.has(runsHang), chance == 3:
 		<-ctx.Done()
 		return ctx.Err()
 	case chance == 4:
-		inv.stall(3 * time.Minute)
+		inv.Stall(3 * time.Minute)
 	case chance == 5:
 		return run.Yield()
 	case chance > 20 && r.ordered: // a slow run makes several ticks wait
@@ -152,15 +153,15 @@ func (r *trial) misbehave(ctx context.Context, run *singleton.Run) error {
 // writeAfterCommit sends a fenced write after a delay. A long delay is a stall, which outlasts the
 // lease. The write must be rejected if the partition's tick or a later tick was completed meanwhile.
 func (r *trial) writeAfterCommit(ctx context.Context, run *singleton.Run, delay time.Duration) error {
-	inv := invocationOf(ctx)
+	inv := simulation.ProcessOf(ctx)
 	key, before := fmt.Sprint("after commit ", run.Partition, " ", elapsed()), r.Completed(jobName)
 	judge := func() {
-		if done := r.Completed(jobName); (done.After(before) || inv.tick.Partitioned && !done.Before(run.Tick)) && r.counter(key) == 0 {
+		if done := r.Completed(jobName); (done.After(before) || inv.Tick.Partitioned && !done.Before(run.Tick)) && r.counter(key) == 0 {
 			r.locked(func() { r.stale = append(r.stale, key) })
 		}
 	}
-	if delay > r.spec.Timeout && !inv.halted.Load() {
-		inv.stall(delay)
+	if delay > r.spec.Timeout && !inv.Halted() {
+		inv.Stall(delay)
 		time.AfterFunc(delay-time.Millisecond, judge)
 		return run.Write(ctx, increment(key))
 	}
@@ -172,23 +173,24 @@ func (r *trial) writeAfterCommit(ctx context.Context, run *singleton.Run, delay 
 }
 
 // checkOrder fails the test if inv has acquired the lock ahead of an older tick that is waiting.
-func (r *trial) checkOrder(inv *invocation) {
-	if !r.ordered || inv.tick.Force || inv.halted.Load() {
+func (r *trial) checkOrder(inv *simulation.Process) {
+	if !r.ordered || inv.Tick.Force || inv.Halted() {
 		return
 	}
 	for _, other := range r.invokedSince(0) {
-		waits := !other.called.Load() && !other.ended.Load() && !other.halted.Load() && other.arrived < elapsed()-2*time.Second
-		older := !other.tick.Force && other.tick.Time.Before(inv.tick.Time) && other.tick.Time.After(r.Completed(jobName))
-		if waits && older && !r.had(tableUnreliable, other.arrived) {
-			r.T.Errorf("at %s, tick %s overtook tick %s, which arrived at %s", elapsed(), inv.tick.Time.Sub(night), other.tick.Time.Sub(night), other.arrived)
+		_, called := r.called.Load(other)
+		waits := !called && !other.Ended() && !other.Halted() && arrival(other) < elapsed()-2*time.Second
+		older := !other.Tick.Force && other.Tick.Time.Before(inv.Tick.Time) && other.Tick.Time.After(r.Completed(jobName))
+		if waits && older && !r.had(tableUnreliable, arrival(other), elapsed()) {
+			r.Errorf("at %s, tick %s overtook tick %s, which arrived at %s", elapsed(), inv.Tick.Time.Sub(night), other.Tick.Time.Sub(night), arrival(other))
 		}
 	}
 }
 
 // collectGap saves the job's gap, because the lock item stores only the newest gap.
 func (r *trial) collectGap() {
-	state, err := r.operator.Look(r.T.Context(), jobName)
-	for ; err != nil; state, err = r.operator.Look(r.T.Context(), jobName) {
+	state, err := r.controls.Look(r.Context(), jobName)
+	for ; err != nil; state, err = r.controls.Look(r.Context(), jobName) {
 		time.Sleep(time.Second)
 	}
 	if gap := state.Gap; gap != nil && !gap.From.IsZero() {

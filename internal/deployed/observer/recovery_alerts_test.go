@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -50,7 +51,7 @@ func TestFailingAlertDoesNotHideOverdue(t *testing.T) {
 		until(within + 15*time.Minute)
 		alerts := s.alertsSince(0)
 		if len(alerts) != 2 || !alerts[0].names(databaseDown) || alerts[0].overdue() || !alerts[1].overdue() || alerts[1].at < within {
-			s.T.Errorf("got %v, want failing and then overdue", alerts)
+			s.Errorf("got %v, want failing and then overdue", alerts)
 		}
 	})
 }
@@ -63,7 +64,7 @@ func TestNewerTicksDoNotPostponeOverdue(t *testing.T) {
 		until(time.Hour)
 		alerts := s.alertsSince(0)
 		if len(alerts) != 1 || !alerts[0].overdue() || alerts[0].at < within || alerts[0].at > within+2*time.Minute || !strings.Contains(alerts[0].text, "pause") {
-			s.T.Errorf("got %v, want one overdue alert after %s that recommends a pause", alerts, within)
+			s.Errorf("got %v, want one overdue alert after %s that recommends a pause", alerts, within)
 		}
 	})
 }
@@ -89,9 +90,9 @@ func TestAttemptsWithoutProgressRaiseAlert(t *testing.T) {
 				until(30 * time.Minute)
 				alerts := s.alertsSince(0)
 				if len(alerts) != 1 || !alerts[0].names(what) {
-					s.T.Fatalf("after %d invocations: got %v, want one alert that names the cause", len(s.invokedSince(0)), alerts)
+					s.Fatalf("after %d invocations: got %v, want one alert that names the cause", len(s.invokedSince(0)), alerts)
 				}
-				s.T.Logf("alert: %s", alerts[0])
+				s.Logf("alert: %s", alerts[0])
 			})
 		})
 	}
@@ -104,11 +105,11 @@ func TestRejectedManualRunRaisesNoAlert(t *testing.T) {
 		until(2 * time.Minute)
 		for range 3 {
 			if _, err := s.run(events.Tick{}); !errors.Is(err, singleton.ErrTickOpen) {
-				s.T.Fatalf("got %v, want ErrTickOpen", err)
+				s.Fatalf("got %v, want ErrTickOpen", err)
 			}
 		}
 		if !s.completes(0, 25*time.Minute) || len(s.alertsSince(0)) > 0 {
-			s.T.Errorf("completed: %t; alerts: %v", s.completed(0), s.alertsSince(0))
+			s.Errorf("completed: %t; alerts: %v", s.completed(0), s.alertsSince(0))
 		}
 	})
 }
@@ -139,7 +140,7 @@ func TestFlappingJobDoesNotFloodTopic(t *testing.T) {
 					recoveries = append(recoveries, a.recovery())
 				}
 				if !slices.Equal(recoveries, []bool{false, true, false, true}) || alerts[3].at < end+50*time.Minute {
-					s.T.Errorf("got %v, want failing, recovered, failing, and recovered an hour after the last failure", alerts)
+					s.Errorf("got %v, want failing, recovered, failing, and recovered an hour after the last failure", alerts)
 				}
 			})
 		})
@@ -153,7 +154,7 @@ func TestRerunOfOlderTickIsNotRecovery(t *testing.T) {
 		until(62 * time.Minute)
 		rerun := func() {
 			if res, err := s.run(events.Tick{Time: night, Force: true}); res.Outcome != singleton.Completed {
-				s.T.Fatal(res.Outcome, err)
+				s.Fatal(res.Outcome, err)
 			}
 		}
 		rerun()
@@ -161,7 +162,7 @@ func TestRerunOfOlderTickIsNotRecovery(t *testing.T) {
 		until(95 * time.Minute)
 		rerun()
 		if until(119 * time.Minute); slices.ContainsFunc(s.alertsSince(0), sentAlert.recovery) {
-			s.T.Errorf("the second tick is not completed, but the alerts are %v", s.alertsSince(0))
+			s.Errorf("the second tick is not completed, but the alerts are %v", s.alertsSince(0))
 		}
 	})
 }
@@ -175,7 +176,7 @@ func TestOverdueAlertNamesFailureDuringNextRun(t *testing.T) {
 	inStack(t, function{spec: job.Spec{Schedule: "cron(0/10 * * * ? *)"}, work: work}, func(s *stack) {
 		until(time.Hour)
 		if alerts := s.alertsSince(0); len(alerts) == 0 || !alerts[0].names(databaseDown) {
-			s.T.Errorf("got %v, want an alert with the handler's error", alerts)
+			s.Errorf("got %v, want an alert with the handler's error", alerts)
 		}
 	})
 }
@@ -185,7 +186,7 @@ func TestOverdueAlertIgnoresCrashBeforeTick(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
 	work := func(ctx context.Context, run *singleton.Run) error {
-		defer invocationOf(ctx).kill()
+		defer simulation.ProcessOf(ctx).Kill()
 		return run.Commit(ctx)
 	}
 	for _, within := range []time.Duration{0, 5 * time.Minute, 30 * time.Minute} {
@@ -193,7 +194,7 @@ func TestOverdueAlertIgnoresCrashBeforeTick(t *testing.T) {
 			s.suffer(initCrashes, time.Minute, day)
 			until(115 * time.Minute)
 			if alerts := s.alertsSince(time.Hour); len(alerts) == 0 || !alerts[len(alerts)-1].names(initCrashes) {
-				s.T.Errorf("FinishWithin %s: got %v, want an alert about init", within, alerts)
+				s.Errorf("FinishWithin %s: got %v, want an alert about init", within, alerts)
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -14,6 +14,8 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -35,19 +37,19 @@ func TestStalePartitionCannotWriteAfterTickEnds(t *testing.T) {
 				if err := run.Commit(ctx); err != nil || run.Partition == 0 {
 					return err
 				}
-				invocationOf(ctx).stall(stall)
+				simulation.ProcessOf(ctx).Stall(stall)
 				return run.Write(ctx, increment("stale"))
 			}
 			inStack(t, function{spec: nightly(time.Hour, 2), work: work}, func(s *stack) {
 				if until(10 * time.Minute); skip {
-					_, err := s.operator.Skip(s.T.Context(), s.look(), night)
-					s.must(s.operated(events.ControlSkip, err))
+					_, err := s.controls.Skip(s.Context(), s.look(), night)
+					s.Must(s.operated(events.ControlSkip, err))
 				}
 				if !s.completed(0) {
-					s.T.Fatal("the tick still waits for the stalled partition")
+					s.Fatal("the tick still waits for the stalled partition")
 				}
 				if until(stall + time.Minute); s.counter("stale") > 0 {
-					s.T.Error("the partition's write was applied after its tick was completed")
+					s.Error("the partition's write was applied after its tick was completed")
 				}
 			})
 		})
@@ -69,9 +71,12 @@ func TestFinalHandlerWaitsForPartitionsThatWriteAfterCommit(t *testing.T) {
 		return nil
 	}
 	inStack(t, function{spec: nightly(time.Hour, 2), work: work, final: final}, func(s *stack) {
-		s.transmit(0, func() { until(2 * time.Minute); s.run(singletontest.At(night)) }) // a repeated delivery must wait too
+		s.Go(func() { // a repeated delivery must wait too
+			until(2 * time.Minute)
+			s.run(singletontest.At(night))
+		})
 		if !s.completes(0, 5*time.Minute) || s.counter("summaries") != 2 {
-			s.T.Errorf("completed: %t, with %d of 2 summaries", s.completed(0), s.counter("summaries"))
+			s.Errorf("completed: %t, with %d of 2 summaries", s.completed(0), s.counter("summaries"))
 		}
 	})
 }
@@ -85,7 +90,7 @@ func TestRepeatedDeliveryDoesNotCloseOpenTick(t *testing.T) {
 			return strings.Contains(string(r.Body), lockkit.AttrLease)
 		}})
 		if res, _ := s.run(singletontest.At(night)); s.completed(0) {
-			s.T.Fatalf("outcome %s: the tick is completed, but no partition has written a page", res.Outcome)
+			s.Fatalf("outcome %s: the tick is completed, but no partition has written a page", res.Outcome)
 		}
 		s.completes(0, 5*time.Minute)
 		s.wantPages(0, 3, 1)
@@ -104,13 +109,13 @@ func TestRaisedTokenReachesPartitionsOfOpenTick(t *testing.T) {
 	}
 	inStack(t, function{spec: nightly(time.Hour, 2), work: work}, func(s *stack) {
 		until(5 * time.Minute)
-		_, err := s.Client().UpdateItem(s.T.Context(), &dynamodb.UpdateItemInput{
-			TableName: new("locks"), Key: lockkit.Item{"pk": attribute.String("LOCK#" + jobName), "sk": attribute.String("LOCK")},
+		_, err := s.DB.Client().UpdateItem(s.Context(), &dynamodb.UpdateItemInput{
+			TableName: new(installation.Name), Key: simulation.LockKey(jobName),
 			UpdateExpression: new("SET fence = :token"), ExpressionAttributeValues: lockkit.Item{":token": attribute.Number(token)},
 		})
-		s.must(err)
+		s.Must(err)
 		if !s.completes(0, 20*time.Minute) {
-			s.T.Errorf("partitions: %s", s.look().PartitionSummary())
+			s.Errorf("partitions: %s", s.look().PartitionSummary())
 		}
 	})
 }
@@ -124,12 +129,12 @@ func TestRerunAndScheduledTicksKeepSeparateCursors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inStack(t, function{spec: hourly(time.Hour, 0), work: paged(pages, time.Minute)}, func(s *stack) {
 				until(63 * time.Minute)
-				s.must(s.stopTick())
+				s.Must(s.stopTick())
 				until(115 * time.Minute)
 				rerun := events.Tick{Time: night, Since: night.Add(-time.Hour), Force: true, Rerun: id}
 				for res, _ := s.run(rerun); res.Outcome != singleton.Completed; res, _ = s.run(rerun) {
 					if time.Sleep(time.Minute); elapsed() > 170*time.Minute {
-						s.T.Fatalf("the rerun did not finish: its last outcome is %s", res.Outcome)
+						s.Fatalf("the rerun did not finish: its last outcome is %s", res.Outcome)
 					}
 				}
 				s.completes(2*time.Hour, 175*time.Minute)
@@ -153,18 +158,18 @@ func TestStopSucceedsWhileJobWritesCheckpoints(t *testing.T) {
 			until(3 * time.Second)
 			for range 10 {
 				time.Sleep(time.Duration(random.Int64N(int64(4 * hold))))
-				s.must(s.stopTick())
+				s.Must(s.stopTick())
 				time.Sleep(time.Second)
 				for _, inv := range s.invokedSince(0) {
-					if !inv.ended.Load() {
-						s.T.Fatalf("%d partitions: an invocation is still running after the stop", partitions)
+					if !inv.Ended() {
+						s.Fatalf("%d partitions: an invocation is still running after the stop", partitions)
 					}
 				}
-				s.must(s.operated(events.ControlResume, s.operator.Renew(s.T.Context(), jobName)))
+				s.Must(s.operated(events.ControlResume, s.controls.Renew(s.Context(), jobName)))
 				time.Sleep(2 * time.Second)
 			}
 			if held.rejected.Load() == 0 {
-				s.T.Error("no write met a conflict")
+				s.Error("no write met a conflict")
 			}
 		})
 	}
@@ -184,11 +189,11 @@ func TestTickOrderHonorsWaiterThatJustArrived(t *testing.T) {
 		}
 		inStack(t, function{spec: job.Spec{Schedule: "rate(1 day)", Policy: job.Wait}, work: work, ordered: true}, func(s *stack) {
 			until(2 * time.Second)
-			s.invokeLater(s.encode(singletontest.At(night.Add(2 * time.Second))))
+			s.send(singletontest.At(night.Add(2 * time.Second)))
 			until(release - 100*time.Millisecond)
 			res, err := s.run(singletontest.At(night.Add(time.Second)))
 			if res.Outcome != singleton.Completed || !s.completes(2*time.Second, time.Minute) {
-				s.T.Errorf("released at %s: the older tick ended as %s (%v); ticks ran in the order %v", release, res.Outcome, err, order)
+				s.Errorf("released at %s: the older tick ended as %s (%v); ticks ran in the order %v", release, res.Outcome, err, order)
 			}
 		})
 	}
@@ -213,10 +218,10 @@ func TestTickOrderKeepsRepeatedDeliveryOfFailedTick(t *testing.T) {
 		inStack(t, function{spec: job.Spec{Schedule: "rate(1 day)", Policy: job.Wait}, work: work, ordered: true}, func(s *stack) {
 			for i, tick := range []time.Duration{time.Second, time.Second, 2 * time.Second} {
 				until(time.Duration(2+2*i) * time.Second)
-				s.invokeLater(s.encode(singletontest.At(night.Add(tick))))
+				s.send(singletontest.At(night.Add(tick)))
 			}
 			if !s.completes(2*time.Second, 3*time.Minute) || !ran.Load() {
-				s.T.Errorf("after a failure at %s, the newer tick overtook the second delivery", takes)
+				s.Errorf("after a failure at %s, the newer tick overtook the second delivery", takes)
 			}
 		})
 	}

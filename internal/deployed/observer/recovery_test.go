@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -40,15 +41,15 @@ func TestNightlyJobCatchesUpNextNight(t *testing.T) {
 			t.Parallel()
 			inStack(t, function{spec: nightly(6*time.Hour, c.partitions), work: paged(pages, time.Minute, outage(c.from, c.to))}, func(s *stack) {
 				if until(90 * time.Second); c.stop {
-					s.must(s.stopTick())
+					s.Must(s.stopTick())
 				}
 				if until(day); s.completed(0) || len(s.problemsSince(0)) == 0 {
-					s.T.Fatalf("before the second night: completed %t, alerts %v; want an unfinished tick and an alert", s.completed(0), s.alertsSince(0))
+					s.Fatalf("before the second night: completed %t, alerts %v; want an unfinished tick and an alert", s.completed(0), s.alertsSince(0))
 				}
 				if !s.completes(day, day+130*time.Minute) {
-					s.T.Fatal("the second night did not complete both ticks")
+					s.Fatal("the second night did not complete both ticks")
 				}
-				s.T.Logf("both ticks were completed %s after the second tick", elapsed()-day)
+				s.Logf("both ticks were completed %s after the second tick", elapsed()-day)
 				s.wantPages(0, pages, 1)
 				s.wantPages(day, pages, 1)
 			})
@@ -69,12 +70,12 @@ func TestTransientErrorsBarelyDelayJob(t *testing.T) {
 	}
 	inStack(t, function{spec: nightly(6*time.Hour, 0), work: paged(pages, time.Second, everyTwentieth)}, func(s *stack) {
 		if !s.completes(0, 25*time.Minute) {
-			s.T.Fatalf("after 25 minutes, the job is at page %s of %d", s.look().Cursor, pages)
+			s.Fatalf("after 25 minutes, the job is at page %s of %d", s.look().Cursor, pages)
 		}
-		s.T.Logf("completed after %s and %d invocations", elapsed(), len(s.invokedSince(0)))
+		s.Logf("completed after %s and %d invocations", elapsed(), len(s.invokedSince(0)))
 		s.wantPages(0, pages, 1)
 		if alerts := s.alertsSince(0); len(alerts) > 0 {
-			s.T.Errorf("a job that made steady progress caused alerts: %v", alerts)
+			s.Errorf("a job that made steady progress caused alerts: %v", alerts)
 		}
 	})
 }
@@ -89,7 +90,7 @@ func TestKilledRunResumesWithinTwoMinutesAndLease(t *testing.T) {
 			var resumed atomic.Bool
 			work := func(ctx context.Context, run *singleton.Run) error {
 				if run.Partition == 0 && elapsed() < killed {
-					time.AfterFunc(killed-elapsed(), invocationOf(ctx).kill)
+					time.AfterFunc(killed-elapsed(), simulation.ProcessOf(ctx).Kill)
 				} else if run.Partition == 0 {
 					resumed.Store(true)
 				}
@@ -97,7 +98,7 @@ func TestKilledRunResumesWithinTwoMinutesAndLease(t *testing.T) {
 			}
 			inStack(t, function{spec: nightly(6*time.Hour, partitions), work: work}, func(s *stack) {
 				if !eventually(killed+limit, resumed.Load) {
-					s.T.Fatalf("%d partitions: the run that was killed at %s did not resume within %s", partitions, killed, limit)
+					s.Fatalf("%d partitions: the run that was killed at %s did not resume within %s", partitions, killed, limit)
 				}
 				slowest = max(slowest, elapsed()-killed)
 			})
@@ -110,7 +111,7 @@ func TestTickClosesIfPartitionsFinishAfterDeadline(t *testing.T) {
 	t.Parallel()
 	inStack(t, function{spec: nightly(2*time.Minute, 2), work: paged(3, 50*time.Second), final: nothing}, func(s *stack) {
 		if !s.completes(0, 5*time.Minute) {
-			s.T.Errorf("the tick is still open: %s", s.look().PartitionSummary())
+			s.Errorf("the tick is still open: %s", s.look().PartitionSummary())
 		}
 	})
 }
@@ -121,7 +122,7 @@ func TestRetryDelayOfEarlierTickStillAllowsRetries(t *testing.T) {
 	work := paged(1, time.Second, outage(0, 40*time.Minute), outage(time.Hour, time.Hour+2*time.Minute))
 	inStack(t, function{spec: hourly(30*time.Minute, 0), work: work}, func(s *stack) {
 		if !s.completes(time.Hour, time.Hour+8*time.Minute) { // the outage, a sixth of FinishWithin and one check
-			s.T.Errorf("the second tick is unfinished after %d invocations", len(s.invokedSince(time.Hour)))
+			s.Errorf("the second tick is unfinished after %d invocations", len(s.invokedSince(time.Hour)))
 		}
 	})
 }
@@ -132,7 +133,7 @@ func TestShortFinishWithinAllowsOneRetry(t *testing.T) {
 		t.Run(within.String(), func(t *testing.T) {
 			inStack(t, function{spec: nightly(within, 0), work: paged(1, time.Second, outage(0, 10*time.Second))}, func(s *stack) {
 				if !s.completes(0, 5*time.Minute) {
-					s.T.Errorf("the tick is unfinished after %d invocations", len(s.invokedSince(0)))
+					s.Errorf("the tick is unfinished after %d invocations", len(s.invokedSince(0)))
 				}
 			})
 		})
@@ -160,14 +161,14 @@ func TestShortRunsWaitForCheckAfterHundredInvocations(t *testing.T) {
 				until(30 * time.Minute)
 				counts := make([]int, max(c.fn.spec.Partitions, 1))
 				for _, inv := range s.invokedSince(0) {
-					if inv.tick.Partitioned == (c.fn.spec.Partitions > 0) {
-						counts[inv.tick.Partition]++
+					if inv.Tick.Partitioned == (c.fn.spec.Partitions > 0) {
+						counts[inv.Tick.Partition]++
 					}
 				}
-				s.T.Logf("invocations in 30 minutes: %v", counts)
+				s.Logf("invocations in 30 minutes: %v", counts)
 				for _, n := range counts {
 					if n < c.least || n > c.most {
-						s.T.Errorf("got %d invocations, want %d to %d", n, c.least, c.most)
+						s.Errorf("got %d invocations, want %d to %d", n, c.least, c.most)
 					}
 				}
 			})
@@ -180,7 +181,7 @@ func TestObserverStartsLostDelivery(t *testing.T) {
 	inStack(t, function{spec: hourly(30*time.Minute, 0), work: paged(1, time.Second)}, func(s *stack) {
 		s.suffer(deliveriesLost, time.Minute, day)
 		if !s.completes(time.Hour, time.Hour+12*time.Minute) {
-			s.T.Error("the second tick did not run")
+			s.Error("the second tick did not run")
 		}
 	})
 }
@@ -196,13 +197,13 @@ func TestDisabledOrDeletedScheduleStopsJob(t *testing.T) {
 					s.suffer(what, from, to)
 					until(to - time.Second)
 					if n := len(s.invokedSince(from)); n > 0 {
-						s.T.Errorf("the job was invoked %d more times", n)
+						s.Errorf("the job was invoked %d more times", n)
 					}
 					if alerts := s.alertsSince(0); len(alerts) != 1 || !alerts[0].names(what) {
-						s.T.Errorf("got alerts %v, want one that names the schedule", alerts)
+						s.Errorf("got alerts %v, want one that names the schedule", alerts)
 					}
 					if !s.completes(to, to+time.Minute) {
-						s.T.Error("the job did not resume with its schedule")
+						s.Error("the job did not resume with its schedule")
 					}
 				})
 			})
@@ -217,10 +218,10 @@ func TestDisabledScheduleLetsStartedTickFinishUnlessStopped(t *testing.T) {
 		inStack(t, function{spec: hourly(6*time.Hour, 0), work: paged(10, time.Minute)}, func(s *stack) {
 			s.suffer(scheduleDisabled, time.Minute, day)
 			if until(2 * time.Minute); stop {
-				s.must(s.stopTick())
+				s.Must(s.stopTick())
 			}
 			if until(90 * time.Minute); s.completed(0) == stop || s.completed(time.Hour) {
-				s.T.Errorf("stopped: %t; the last completed tick is %s", stop, s.Completed(jobName))
+				s.Errorf("stopped: %t; the last completed tick is %s", stop, s.Completed(jobName))
 			}
 		})
 	}
@@ -236,28 +237,28 @@ func TestEditUnblocksJob(t *testing.T) {
 				return nil
 			}
 			if crash {
-				invocationOf(ctx).kill()
+				simulation.ProcessOf(ctx).Kill()
 			}
 			return errDown
 		}
 	}
 	edit := func(s *stack) {
-		s.must(s.operated(events.ControlSetCursor, s.operator.SetCursor(s.T.Context(), s.look(), night, "2")))
+		s.Must(s.operated(events.ControlSetCursor, s.controls.SetCursor(s.Context(), s.look(), night, "2")))
 	}
 	for name, c := range map[string]struct {
 		crash   bool
 		unblock func(*stack)
 	}{
-		"after a stop":       {unblock: func(s *stack) { s.must(s.stopTick()); edit(s) }},
+		"after a stop":       {unblock: func(s *stack) { s.Must(s.stopTick()); edit(s) }},
 		"after the deadline": {unblock: func(s *stack) { until(50 * time.Minute); edit(s) }},
 		"after a crash": {crash: true, unblock: func(s *stack) {
-			pause, err := s.pause(0)
-			s.must(err)
+			pause, err := s.pause(jobName, 0)
+			s.Must(err)
 			time.Sleep(time.Minute)
-			s.must(s.operated(events.ControlRelease, s.operator.Release(s.T.Context(), s.look(), "operator", "crashed")))
+			s.Must(s.operated(events.ControlRelease, s.controls.Release(s.Context(), s.look(), "operator", "crashed")))
 			time.Sleep(2 * time.Minute)
 			edit(s)
-			s.must(s.operated(events.ControlResume, s.operator.Resume(s.T.Context(), jobName, pause.ID)))
+			s.Must(s.operated(events.ControlResume, s.controls.Resume(s.Context(), jobName, pause.ID)))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -265,7 +266,7 @@ func TestEditUnblocksJob(t *testing.T) {
 				until(10 * time.Minute)
 				c.unblock(s)
 				if edited := elapsed(); !s.completes(0, edited+9*time.Minute) {
-					s.T.Errorf("the tick is unfinished after %d more invocations", len(s.invokedSince(edited)))
+					s.Errorf("the tick is unfinished after %d more invocations", len(s.invokedSince(edited)))
 				}
 			})
 		})
@@ -277,12 +278,12 @@ func TestSkipOfStoppedTickLetsQueuedTickRun(t *testing.T) {
 	t.Parallel()
 	inStack(t, function{spec: hourly(6*time.Hour, 0), work: paged(3, time.Minute, outage(30*time.Second, 65*time.Minute))}, func(s *stack) {
 		until(64 * time.Minute)
-		s.must(s.stopTick())
+		s.Must(s.stopTick())
 		until(66 * time.Minute)
-		_, err := s.operator.Skip(s.T.Context(), s.look(), night)
-		s.must(s.operated(events.ControlSkip, err))
+		_, err := s.controls.Skip(s.Context(), s.look(), night)
+		s.Must(s.operated(events.ControlSkip, err))
 		if !s.completes(time.Hour, 70*time.Minute) {
-			s.T.Error("the queued tick did not run")
+			s.Error("the queued tick did not run")
 		}
 	})
 }
@@ -292,11 +293,11 @@ func TestEndOfPauseGrantsNewPeriod(t *testing.T) {
 	t.Parallel()
 	inStack(t, function{spec: nightly(20*time.Minute, 2), work: paged(15, time.Minute)}, func(s *stack) {
 		until(2 * time.Minute)
-		s.must(s.stopTick())
-		_, err := s.pause(40 * time.Minute)
-		s.must(err)
+		s.Must(s.stopTick())
+		_, err := s.pause(jobName, 40*time.Minute)
+		s.Must(err)
 		if !s.completes(0, time.Hour) || len(s.alertsSince(0)) > 0 {
-			s.T.Errorf("completed: %t; alerts: %v", s.completed(0), s.alertsSince(0))
+			s.Errorf("completed: %t; alerts: %v", s.completed(0), s.alertsSince(0))
 		}
 	})
 }
@@ -306,7 +307,7 @@ func TestObserverLeavesLiveHolderAlone(t *testing.T) {
 	for partitions, want := range map[int]int{0: 1, 2: 4} { // a partitioned tick also has an opening and a closing run
 		inStack(t, function{spec: nightly(time.Hour, partitions), work: paged(1, 4*time.Minute)}, func(s *stack) {
 			if !s.completes(0, 5*time.Minute) || len(s.invokedSince(0)) != want {
-				s.T.Errorf("%d partitions: completed %t after %d invocations, want %d", partitions, s.completed(0), len(s.invokedSince(0)), want)
+				s.Errorf("%d partitions: completed %t after %d invocations, want %d", partitions, s.completed(0), len(s.invokedSince(0)), want)
 			}
 		})
 	}

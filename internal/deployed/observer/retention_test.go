@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"testing"
@@ -9,9 +9,10 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestOnlyFrequentRunsExpireEarly(t *testing.T) {
@@ -32,24 +33,25 @@ func TestOnlyFrequentRunsExpireEarly(t *testing.T) {
 		{"rate(10 minutes)", true, run, history.Retention},
 		{"cron(* 0 1 * ? *)", true, run, history.Retention},
 	} {
-		inWorld(t, func(w *world) {
-			w.pollJob(job.Spec{Name: h.Job, Schedule: test.schedule, TimeZone: "Europe/Berlin"}, false)
+		inAlarmStack(t, func(s *stepped) {
+			s.DeployJob(manifest.Job{Spec: job.Spec{Name: h.Job, Schedule: test.schedule, TimeZone: "Europe/Berlin"}})
+			s.pollLog()
 			var err error
-			if w.locks, err = lockkit.New(w.client, "locks", lockkit.WithTTL("expires", day)); err != nil {
-				w.Fatal(err)
+			if s.Locks, err = lockkit.New(s.DB.Client(), installation.Name, lockkit.WithTTL("expires", day)); err != nil {
+				s.Fatal(err)
 			}
-			if w.restart(); test.shared {
-				w.monitor(accounttest.New())
+			if test.shared {
+				s.Env[installation.TopicVariable] = "topic"
+				s.Env[installation.LayerVariable] = "layer"
 			}
-			if err := w.o.OnEvent(w.Context(), events.Envelope{ID: "id", Detail: test.event}); err != nil {
-				w.Fatal(err)
-			}
-			out, err := w.client.Scan(w.Context(), &dynamodb.ScanInput{TableName: new("locks"), FilterExpression: new("attribute_exists(expires)")})
+			s.RestartObserver()
+			s.Must(s.Observer.OnEvent(s.Context(), events.Envelope{ID: "id", Detail: test.event}))
+			out, err := s.DB.Client().Scan(s.Context(), &dynamodb.ScanInput{TableName: new(installation.Name), FilterExpression: new("attribute_exists(expires)")})
 			if err != nil || len(out.Items) != 1 {
-				w.Fatal(out, err)
+				s.Fatal(out, err)
 			}
 			if expires, _ := attribute.Integer(out.Items[0]["expires"]); expires != time.Now().Add(test.want).Unix() {
-				w.Errorf("%+v: expires in %s", test, time.Until(time.Unix(expires, 0)))
+				s.Errorf("%+v: expires in %s", test, time.Until(time.Unix(expires, 0)))
 			}
 		})
 	}

@@ -1,7 +1,7 @@
-package observer
+package observer_test
 
 import (
-	"encoding/json"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,6 +15,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -22,86 +23,65 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// routed is an observer that publishes alert events.
+// routed is an observer that publishes alert events. Its topic belongs to another account.
 type routed struct {
-	*monitored
-	mu      sync.Mutex
-	events  []alert.Event
-	checked int                // the number of events that want has seen
-	rule    func(event []byte) // optional
+	*stepped
+	checked int // the number of events that want has seen
 }
 
-func inRouted(t *testing.T, test func(*routed), jobs ...overdue.JobEntry) {
+// inRouted starts a test in an installation, or in a stack if it is given jobs.
+func inRouted(t *testing.T, test func(*routed), specs ...job.Spec) {
 	t.Helper()
-	inWorld(t, func(w *world) { test(newRouted(w, jobs...)) })
-}
-
-func newRouted(w *world, jobs ...overdue.JobEntry) *routed {
-	w.Helper()
-	r := &routed{monitored: w.monitor(accounttest.New(), jobs...)}
-	r.account.Cloud.Manifest = func() manifest.Manifest { return manifest.Manifest{Bus: "solotick"} }
-	r.account.Cloud.Rule = func(text []byte) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		var e struct {
-			Source string
-			Detail alert.Event
+	start := func(s *stepped) {
+		s.Env[installation.AlertBusVariable] = "solotick"
+		s.Env[installation.TopicVariable] = "arn:aws:sns:us-east-1:999999999999:shared"
+		s.RestartObserver()
+		s.OtherObserver = func(ctx context.Context, event []byte) error {
+			own := &lambdacontext.LambdaContext{InvokedFunctionArn: accounttest.FunctionARN + installation.Observer}
+			return s.Observer.Handle(lambdacontext.NewContext(ctx, own), event)
 		}
-		if err := json.Unmarshal(text, &e); err != nil || e.Source != "solotick.alerts" {
-			w.Errorf("event %s: %v", text, err)
-		}
-		if r.events = append(r.events, e.Detail); r.rule != nil {
-			r.rule(text)
-		}
+		test(&routed{stepped: s})
 	}
-	w.env[installation.AlertBusVariable], w.env[installation.TopicVariable] = "solotick", "arn:aws:sns:us-east-1:999999999999:shared"
-	w.restart()
-	return r
+	if len(specs) > 0 {
+		inSharedStack(t, start, specs...)
+	} else {
+		inAccount(t, start)
+	}
 }
 
 // add adopts a daily function that is not due during a test.
 func (r *routed) add(name, team string) job.Spec {
-	r.account.Adopted(name)
-	r.account.Rule(name, "cron(0 23 * * ? *)", name, "")
+	r.Account.Adopted(name)
+	r.Account.Rule(name, "cron(0 23 * * ? *)", name, "")
 	r.tag(name, team)
 	return job.Spec{Name: accounttest.FunctionARN + name + "#rule/" + name}
 }
 
 func (r *routed) tag(name, team string) {
-	if r.account.Functions[name]["Tags"] = (accounttest.Object{"team": team}); team == "" {
-		delete(r.account.Functions[name], "Tags")
+	if r.Account.Functions[name]["Tags"] = (accounttest.Object{"team": team}); team == "" {
+		delete(r.Account.Functions[name], "Tags")
 	}
 }
 
-func (r *routed) fail(spec job.Spec) {
-	r.Helper()
-	r.run(spec, time.Now(), errors.New("disk full"))
-}
+func (r *routed) handle(input string) error { return r.OtherObserver(r.Context(), []byte(input)) }
 
-func (r *routed) handle(input string) error {
-	r.deploySchedules(input)
-	return r.o.Handle(lambdacontext.NewContext(r.Context(), &lambdacontext.LambdaContext{InvokedFunctionArn: accounttest.FunctionARN + installation.Observer}), []byte(input))
+func (r *routed) incidents() alert.Incidents {
+	return r.Observer.Alerts.(observer.Messages).Incidents()
 }
 
 // check runs the next full check, and checks the new events.
 func (r *routed) check(want ...string) {
 	r.Helper()
 	time.Sleep(overdue.Every)
-	if err := r.handle(r.input); err != nil {
-		r.Fatal(err)
-	}
+	r.Must(r.Check())
 	r.want(want...)
 }
-
-const minuteInput = `{"overdue":[],"time":"2030-01-01T00:01:00Z"}`
 
 // minute is like check, for a check that is not full.
 func (r *routed) minute(want ...string) {
 	r.Helper()
 	time.Sleep(overdue.WorkEvery)
-	if err := r.handle(minuteInput); err != nil {
-		r.Fatal(err)
-	}
+	r.CheckUnfinished()
 	r.want(want...)
 }
 
@@ -109,19 +89,19 @@ func (r *routed) minute(want ...string) {
 func (r *routed) want(want ...string) {
 	r.Helper()
 	var got []string
-	for _, e := range r.events[r.checked:] {
+	for _, e := range r.Alerts()[r.checked:] {
 		got = append(got, strings.TrimSpace(fmt.Sprintln(e.Action, e.Job, e.State, e.Tag)))
 	}
-	r.checked = len(r.events)
+	r.checked = len(r.Alerts())
 	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
-		r.Fatalf("events %q, want %q; log: %s", got, want, &r.log)
+		r.Fatalf("events %q, want %q; log: %s", got, want, r.ObserverLog())
 	}
 }
 
 func (r *routed) wantMessages(n int) {
 	r.Helper()
-	if len(r.account.Messages) != n {
-		r.Errorf("SNS messages %q, want %d", r.account.Messages, n)
+	if len(r.Messages()) != n {
+		r.Errorf("SNS messages %v, want %d", r.Messages(), n)
 	}
 }
 
@@ -130,26 +110,26 @@ func TestAlertEventDescribesJob(t *testing.T) {
 	inRouted(t, func(r *routed) {
 		spec := r.add("report", "payments")
 		r.check()
-		r.run(spec, time.Now(), errors.New("open \"C:\\x\":\n<key> isn't\tthere"))
+		r.run(spec, tickNow(), errors.New("open \"C:\\x\":\n<key> isn't\tthere"))
 		r.check("trigger report failing payments")
-		e := r.events[0]
+		e := r.Alerts()[0]
 		if e.Function != "report" || e.Account != "000000000000" || e.Region != "us-east-1" || e.Command != "solotick --region us-east-1 why report" || e.At.IsZero() ||
 			!strings.Contains(e.Cause, `open "C:\x":`) || !strings.HasPrefix(e.Summary, "report is failing: ") || strings.ContainsAny(e.Summary, "\"'\\\n\t<>") {
 			r.Errorf("%+v", e)
 		}
-		m := r.account.Messages[0]
+		m := r.Messages()[0]
 		if !strings.HasPrefix(m.Text, "report is failing: ") || !strings.Contains(m.Text, "\n\nAccount: 000000000000 (us-east-1)\n\nRunbook: ") || !strings.Contains(m.Chat, "000000000000") {
 			r.Errorf("%+v", m)
 		}
 		r.check()
 		r.complete(spec)
 		r.check("resolve report recovered payments")
-		if r.events[1].Key != e.Key || r.account.Calls["ListTags"] != 1 {
-			r.Errorf("events %+v, requests %v", r.events, r.account.Calls)
+		if r.Alerts()[1].Key != e.Key || r.Account.Calls["ListTags"] != 1 {
+			r.Errorf("events %+v, requests %v", r.Alerts(), r.Account.Calls)
 		}
 		time.Sleep(time.Hour)
 		r.check()
-		if left, err := r.o.Alerts.router().incidents.Load(r.Context()); err != nil || len(left) > 0 {
+		if left, err := r.incidents().Load(r.Context()); err != nil || len(left) > 0 {
 			r.Errorf("stored incidents %v, %v", left, err)
 		}
 	})
@@ -158,11 +138,11 @@ func TestAlertEventDescribesJob(t *testing.T) {
 func TestAlertTagIsConfigurable(t *testing.T) {
 	t.Parallel()
 	inRouted(t, func(r *routed) {
-		r.env[installation.AlertTagVariable] = "owner"
-		r.restart()
+		r.Env[installation.AlertTagVariable] = "owner"
+		r.RestartObserver()
 		for name, tags := range map[string]accounttest.Object{"a": {"Owner": "x", "owner": "ana"}, "b": {"OWNER": "bo"}, "c": {"team": "x"}} {
 			r.fail(r.add(name, ""))
-			r.account.Functions[name]["Tags"] = tags
+			r.Account.Functions[name]["Tags"] = tags
 		}
 		r.check("trigger a failing ana", "trigger b failing bo", "trigger c failing")
 	})
@@ -177,24 +157,25 @@ func TestLargeIncidentPublishesEventPerJob(t *testing.T) {
 		for i := range jobs {
 			r.add(fmt.Sprint("f", i), fmt.Sprint("team-", i%3))
 		}
-		r.account.Quota = map[string]int{"lambda": 15}
+		r.Account.Quota = map[string]int{"lambda": 15}
 		r.check()
 		time.Sleep(24 * time.Hour)
-		for _, input := range []string{r.input, minuteInput} {
-			began := time.Now()
-			if err := r.handle(input); err != nil || len(r.events) == 0 || input == minuteInput && time.Since(began) > time.Minute {
-				r.Fatalf("%d events after %s: %v", len(r.events), time.Since(began), err)
-			}
+		if err := r.Check(); err != nil || len(r.Alerts()) == 0 {
+			r.Fatalf("%d events: %v", len(r.Alerts()), err)
+		}
+		began := time.Now()
+		if r.CheckUnfinished(); time.Since(began) > time.Minute {
+			r.Fatalf("%d events after %s", len(r.Alerts()), time.Since(began))
 		}
 		keys := map[string]bool{}
-		for _, e := range r.events {
+		for _, e := range r.Alerts() {
 			keys[e.Key] = true
-			if tags := r.account.Functions[e.Job]["Tags"].(accounttest.Object); e.Tag != tags["team"] || e.State != "overdue" {
+			if tags := r.Account.Functions[e.Job]["Tags"].(accounttest.Object); e.Tag != tags["team"] || e.State != "overdue" {
 				r.Errorf("%+v", e)
 			}
 		}
-		if r.wantMessages(1); len(r.events) != jobs || len(keys) != jobs || r.account.Throttled > 0 || !strings.Contains(r.account.Messages[0].Text, "000000000000") {
-			r.Errorf("%d events, %d keys, %d throttled requests", len(r.events), len(keys), r.account.Throttled)
+		if r.wantMessages(1); len(r.Alerts()) != jobs || len(keys) != jobs || r.Account.Throttled > 0 || !strings.Contains(r.Messages()[0].Text, "000000000000") {
+			r.Errorf("%d events, %d keys, %d throttled requests", len(r.Alerts()), len(keys), r.Account.Throttled)
 		}
 	})
 }
@@ -219,8 +200,8 @@ func TestRemovedJobResolvesItsIncident(t *testing.T) {
 		r.fail(r.add("report", "payments"))
 		r.add("healthy", "search")
 		r.check("trigger report failing payments")
-		delete(r.account.Functions, "report")
-		r.account.Function("healthy")["Tags"] = accounttest.Object{"team": "search"}
+		delete(r.Account.Functions, "report")
+		r.Account.Function("healthy")["Tags"] = accounttest.Object{"team": "search"}
 		r.check("resolve report disappeared payments", "notice healthy disappeared search")
 		r.check()
 	})
@@ -230,22 +211,20 @@ func TestBypassedLockIsIncidentUntilFixedOrRemoved(t *testing.T) {
 	t.Parallel()
 	inRouted(t, func(r *routed) {
 		for _, name := range []string{"fixed", "removed"} {
-			r.account.Adopted(name, `SOLOTICK_INPUTS=["x"]`)
-			r.account.Rule(name, "cron(0 23 * * ? *)", name, `"x"`)
+			r.Account.Adopted(name, `SOLOTICK_INPUTS=["x"]`)
+			r.Account.Rule(name, "cron(0 23 * * ? *)", name, `"x"`)
 		}
 		r.check()
-		locks, err := r.o.Alerts.Load(r.Context())
-		if err != nil {
-			r.Fatal(err)
-		}
-		r.account.Adopted("fixed")
-		r.account.Adopted("removed")
+		locks, err := r.Observer.Alerts.Load(r.Context())
+		r.Must(err)
+		r.Account.Adopted("fixed")
+		r.Account.Adopted("removed")
 		r.check("trigger fixed bypassed", "trigger removed bypassed")
 		r.check()
-		r.account.Adopted("fixed", `SOLOTICK_INPUTS=["x"]`)
-		delete(r.account.Functions, "removed")
+		r.Account.Adopted("fixed", `SOLOTICK_INPUTS=["x"]`)
+		delete(r.Account.Functions, "removed")
 		for lock := range locks {
-			r.run(job.Spec{Name: lock}, time.Time{}, nil)
+			r.run(job.Spec{Name: lock}, events.Tick{}, nil)
 		}
 		r.check("resolve fixed recovered", "resolve removed disappeared")
 	})
@@ -254,15 +233,15 @@ func TestBypassedLockIsIncidentUntilFixedOrRemoved(t *testing.T) {
 func TestUpgradeOpensIncidentsOfFailingJobs(t *testing.T) {
 	t.Parallel()
 	inRouted(t, func(r *routed) {
-		delete(r.env, installation.AlertBusVariable) // as in an earlier template, whose role lacks the permissions
-		r.restart()
+		delete(r.Env, installation.AlertBusVariable) // as in an earlier template, whose role lacks the permissions
+		r.RestartObserver()
 		r.fail(r.add("report", "payments"))
 		r.check()
-		if r.account.Calls["ListTags"] != 0 || r.handle(`{"test_alert":{}}`) == nil {
-			r.Errorf("requests %v, or a test alert succeeded", r.account.Calls)
+		if r.Account.Calls["ListTags"] != 0 || r.handle(`{"test_alert":{}}`) == nil {
+			r.Errorf("requests %v, or a test alert succeeded", r.Account.Calls)
 		}
-		r.env[installation.AlertBusVariable] = "solotick"
-		r.restart()
+		r.Env[installation.AlertBusVariable] = "solotick"
+		r.RestartObserver()
 		r.check("trigger report failing payments")
 		r.wantMessages(1)
 	})
@@ -271,15 +250,14 @@ func TestUpgradeOpensIncidentsOfFailingJobs(t *testing.T) {
 func TestStackJobEventNamesItsFunction(t *testing.T) {
 	t.Parallel()
 	inRouted(t, func(r *routed) {
-		r.input = strings.Replace(r.input, "{", `{"schedules":{"weekly":"`+weekly.Schedule+`"},`, 1)
-		r.schedule["Target"] = accounttest.Object{"Arn": accounttest.FunctionARN + "shop-weekly:live"}
-		r.account.Function("shop-weekly")
+		r.DeployJob(manifest.Job{Spec: weekly, Function: "shop-weekly:live"})
+		r.Account.Function("shop-weekly")
 		r.tag("shop-weekly", "payments")
 		r.fail(weekly)
-		if r.check("trigger weekly failing payments"); r.events[0].Function != "shop-weekly" {
-			r.Errorf("%+v", r.events[0])
+		if r.check("trigger weekly failing payments"); r.Alerts()[0].Function != "shop-weekly" {
+			r.Errorf("%+v", r.Alerts()[0])
 		}
-	}, overdue.NewJob(weekly, 0, false))
+	}, weekly)
 }
 
 func TestConcurrentChecksPublishOneEvent(t *testing.T) {
@@ -287,19 +265,19 @@ func TestConcurrentChecksPublishOneEvent(t *testing.T) {
 	for _, offset := range []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond} {
 		inRouted(t, func(r *routed) {
 			r.fail(weekly)
-			r.account.Latency = time.Second
+			r.Account.Latency = time.Second
 			var checks sync.WaitGroup
 			for i := range 4 {
 				checks.Go(func() {
 					time.Sleep(time.Duration(i) * offset)
-					if err := r.handle(r.input); err != nil {
+					if err := r.Check(); err != nil {
 						r.Error(err)
 					}
 				})
 			}
 			checks.Wait()
 			r.check("trigger weekly failing")
-		}, overdue.NewJob(weekly, 0, false))
+		}, weekly)
 	}
 }
 
@@ -308,20 +286,18 @@ func TestTestAlertLeavesJobsIncidentOpen(t *testing.T) {
 	inRouted(t, func(r *routed) {
 		r.fail(r.add("report", "payments"))
 		r.check("trigger report failing payments")
-		if err := r.handle(`{"test_alert":{"job":"report","function":"report:live"}}`); err != nil {
-			r.Fatal(err)
-		}
+		r.Must(r.handle(`{"test_alert":{"job":"report","function":"report:live"}}`))
 		r.minute("trigger report test payments")
 		r.check("resolve report test payments")
-		if r.wantMessages(2); r.events[1].Key == r.events[0].Key || r.events[2].Key != r.events[1].Key {
-			r.Errorf("%+v", r.events)
+		if r.wantMessages(2); r.Alerts()[1].Key == r.Alerts()[0].Key || r.Alerts()[2].Key != r.Alerts()[1].Key {
+			r.Errorf("%+v", r.Alerts())
 		}
 		for _, operation := range []string{"ListTags", "PutEvents", "Publish"} {
-			r.account.Fail(operation, "AccessDeniedException")
+			r.Account.Fail(operation, "AccessDeniedException")
 			if err := r.handle(`{"test_alert":{"job":"report","function":"report"}}`); err == nil || !strings.Contains(err.Error(), operation) {
 				r.Errorf("%s is denied: got %v", operation, err)
 			}
-			r.account.Fail(operation, "")
+			r.Account.Fail(operation, "")
 		}
 	})
 }

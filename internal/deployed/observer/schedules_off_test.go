@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"strings"
@@ -12,24 +12,22 @@ import (
 func (s *longStack) wantAlarm(after time.Duration, want bool) {
 	s.Helper()
 	time.Sleep(after)
-	if logged := s.pollJob(longJob, false); strings.Contains(logged, "job overdue") != want {
+	if logged := s.pollLog(); strings.Contains(logged, "job overdue") != want {
 		s.Fatalf("want an alarm: %t; logged %q", want, logged)
 	}
 }
 
 func TestClosureClearsAlarmOfStackScheduleUntilItReturns(t *testing.T) {
 	inLongStack(t, func(s *longStack) {
-		s.schedule["State"] = "DISABLED"
+		s.Disable(longJob.Name)
 		s.wantAlarm(overdue.Every, true)
 		time.Sleep(time.Minute)
-		if err := s.o.Records.Close(s.Context(), longJob.Name, health.Closure{Trigger: true, At: time.Now()}); err != nil {
-			s.Fatal(err)
-		}
+		s.Must(s.Observer.Records.Close(s.Context(), longJob.Name, health.Closure{Trigger: true, At: time.Now()}))
 		s.wantAlarm(overdue.Every, false)
 		s.wantAlarm(72*time.Hour, false)
-		s.schedule["State"] = "ENABLED"
+		s.Enable(longJob.Name)
 		s.wantAlarm(overdue.Every, false)
-		s.schedule["State"] = "DISABLED"
+		s.Disable(longJob.Name)
 		s.wantAlarm(overdue.Every, true)
 	})
 }
@@ -38,7 +36,7 @@ func TestEndedStackScheduleAlarmsOnlyForItsLastTick(t *testing.T) {
 	for end, lost := range map[time.Duration]bool{time.Minute: false, 3 * time.Hour: true} {
 		inLongStack(t, func(s *longStack) {
 			s.wantAlarm(0, false)
-			s.schedule["EndDate"] = time.Now().Add(end).Unix()
+			s.Account.Schedules[longJob.Name]["EndDate"] = time.Now().Add(end).Unix()
 			s.wantAlarm(72*time.Hour, lost)
 		})
 	}

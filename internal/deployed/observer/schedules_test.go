@@ -1,13 +1,12 @@
-package observer
+package observer_test
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
@@ -18,20 +17,20 @@ func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
 		alarmsBefore bool // the overdue alarm fires before any tick is due
 	}{
 		"enabled":      {func(*longStack) {}, true, false},
-		"disabled":     {func(s *longStack) { s.schedule["State"] = "DISABLED" }, false, true},
-		"removed":      {func(s *longStack) { s.cloud.Fail("GetSchedule", "ResourceNotFoundException") }, false, true},
-		"ended":        {func(s *longStack) { s.schedule["EndDate"] = time.Now().Unix() }, false, false},
-		"rescheduled":  {func(s *longStack) { s.schedule["ScheduleExpression"] = "rate(365 days)" }, false, false},
-		"access error": {func(s *longStack) { s.cloud.Deny = "GetSchedule" }, false, false},
+		"disabled":     {func(s *longStack) { s.Disable(longJob.Name) }, false, true},
+		"removed":      {func(s *longStack) { s.Account.Fail("GetSchedule", "ResourceNotFoundException") }, false, true},
+		"ended":        {func(s *longStack) { s.Account.Schedules[longJob.Name]["EndDate"] = time.Now().Unix() }, false, false},
+		"rescheduled":  {func(s *longStack) { s.Account.Schedules[longJob.Name]["ScheduleExpression"] = "rate(365 days)" }, false, false},
+		"access error": {func(s *longStack) { s.Account.Deny = "GetSchedule" }, false, false},
 	} {
 		inLongStack(t, func(s *longStack) {
 			test.change(s)
-			if logged := s.pollJob(longJob, false); strings.Contains(logged, "job overdue") != test.alarmsBefore {
+			if logged := s.pollLog(); strings.Contains(logged, "job overdue") != test.alarmsBefore {
 				t.Errorf("%s: logged %q", name, logged)
 			}
 			time.Sleep(3 * time.Hour)
-			if s.pollJob(longJob, false); len(s.invoked) == 1 != test.starts {
-				t.Errorf("%s: %d invocations", name, len(s.invoked))
+			if s.pollLog(); len(s.queue) == 1 != test.starts {
+				t.Errorf("%s: %d invocations", name, len(s.queue))
 			}
 		})
 	}
@@ -40,81 +39,68 @@ func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
 func TestReleasedInputStartsNoUndeliveredTick(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
-		m := s.monitor(accounttest.New(), overdue.NewJob(longJob, 0, false))
-		m.poll(0)
-		m.poll(3 * time.Hour)
-		if m.poll(longJob.FinishWithin, "long is overdue"); len(s.invoked) != 0 {
-			t.Errorf("%d invocations", len(s.invoked))
+		s.shareMonitoring()
+		s.OmitSchedules = true
+		s.poll(0)
+		s.poll(3 * time.Hour)
+		if s.poll(longJob.FinishWithin, "long is overdue"); len(s.queue) != 0 {
+			t.Errorf("%d invocations", len(s.queue))
 		}
 	})
-}
-
-// monitorWeekly monitors a stack whose observer can read the job's schedule.
-func (w *world) monitorWeekly(disabled bool) *monitored {
-	w.Helper()
-	j := overdue.NewJob(weekly, 0, disabled)
-	m := w.monitor(accounttest.New(), j)
-	input, err := json.Marshal(overdue.Input{Jobs: []overdue.JobEntry{j}, Schedules: map[string]string{j.Name: j.Schedule}})
-	if err != nil {
-		w.Fatal(err)
-	}
-	m.input = string(input)
-	return m
 }
 
 func TestDisabledScheduleSendsOneAlert(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		m := w.monitorWeekly(false)
-		m.poll(0)
-		w.schedule["State"] = "DISABLED"
-		m.poll(overdue.Every, "weekly is disabled")
-		w.cloud.Fail("GetSchedule", "throttled")
-		m.poll(overdue.Every)
-		m.poll(30 * 24 * time.Hour)
-		w.cloud.Fail("GetSchedule", "")
-		w.schedule["State"] = "ENABLED"
-		m.poll(overdue.Every, "weekly recovered")
-		w.complete(weekly)
-		m.poll(overdue.Every)
-	})
+	inSharedStack(t, func(s *stepped) {
+		s.poll(0)
+		s.Disable(weekly.Name)
+		s.poll(overdue.Every, "weekly is disabled")
+		s.Account.Fail("GetSchedule", "throttled")
+		s.poll(overdue.Every)
+		s.poll(30 * 24 * time.Hour)
+		s.Account.Fail("GetSchedule", "")
+		s.Enable(weekly.Name)
+		s.poll(overdue.Every, "weekly recovered")
+		s.complete(weekly)
+		s.poll(overdue.Every)
+	}, weekly)
 }
 
 func TestDeploymentThatDisablesScheduleSendsNoAlert(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		w.schedule["State"], w.schedule["LastModificationDate"] = "DISABLED", time.Now().Unix()
-		w.monitorWeekly(false).poll(time.Minute)
-		w.monitorWeekly(true).poll(overdue.Every)
-	})
+	inSharedStack(t, func(s *stepped) {
+		s.Disable(weekly.Name)
+		s.Account.Schedules[weekly.Name]["LastModificationDate"] = time.Now().Unix()
+		s.poll(time.Minute)
+		s.DeployJob(manifest.Job{Spec: weekly, Disabled: true})
+		s.poll(overdue.Every)
+	}, weekly)
 }
 
 func TestUnreachableSchedulerDoesNotHideMissedTick(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		w.cloud.Latency = unreachable
-		m := w.monitorWeekly(false)
-		m.poll(0)
-		m.poll(3*time.Hour, "weekly is overdue")
-	})
+	inSharedStack(t, func(s *stepped) {
+		s.Account.Hang = "GetSchedule"
+		s.poll(0)
+		s.poll(3*time.Hour, "weekly is overdue")
+	}, weekly)
 }
 
 func TestDisabledRuleSendsOneAlert(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		a, spec := hourlyReport()
-		a.Adopted("retired")
-		a.Rule("retired", "rate(1 hour)", "retired", "")["State"] = "DISABLED"
-		m := w.monitor(a)
-		m.poll(0)
-		a.Rules["hourly"]["State"] = "DISABLED"
-		if m.poll(overdue.Every, "report is disabled"); !strings.Contains(a.Messages[0].Text, "rule/hourly was disabled") {
-			t.Error(a.Messages[0].Text)
+	inAccount(t, func(s *stepped) {
+		spec := s.adoptHourlyReport()
+		s.Account.Adopted("retired")
+		s.Account.Rule("retired", "rate(1 hour)", "retired", "")["State"] = "DISABLED"
+		s.poll(0)
+		s.Disable("hourly")
+		if text := s.poll(overdue.Every, "report is disabled"); !strings.Contains(text, "rule/hourly was disabled") {
+			t.Error(text)
 		}
-		m.poll(24 * time.Hour)
-		a.Rules["hourly"]["State"] = "ENABLED"
-		m.poll(overdue.Every, "report recovered")
-		m.complete(spec)
-		m.poll(overdue.Every)
+		s.poll(24 * time.Hour)
+		s.Enable("hourly")
+		s.poll(overdue.Every, "report recovered")
+		s.complete(spec)
+		s.poll(overdue.Every)
 	})
 }

@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 import (
 	"fmt"
@@ -20,15 +20,16 @@ const (
 
 // coldCheck runs a full check on a new instance. It returns the number of jobs in the summary, or
 // -1 if the summary is missing. The check must send no alert.
-func (m *monitored) coldCheck() (jobs int) {
-	m.Helper()
-	m.restart()
+func (f *stepped) coldCheck() (jobs int) {
+	f.Helper()
+	f.RestartObserver()
+	f.TakeObserverLog()
 	began := time.Now()
-	if err := m.send(m.input); err != nil || time.Since(began) > 4*time.Minute || len(m.account.Messages) > 0 {
-		m.Fatalf("error %v after %s, alerts %v", err, time.Since(began), m.account.Messages)
+	if err := f.Check(); err != nil || time.Since(began) > 4*time.Minute || len(f.Messages()) > 0 {
+		f.Fatalf("error %v after %s, alerts %v", err, time.Since(began), f.Messages())
 	}
 	time.Sleep(time.Until(began.Add(overdue.Every)))
-	_, summary, _ := strings.Cut(m.log.String(), `"jobs looked after"`)
+	_, summary, _ := strings.Cut(f.ObserverLog(), `"jobs looked after"`)
 	if _, err := fmt.Sscanf(summary, " jobs=%d", &jobs); err != nil {
 		return -1
 	}
@@ -46,52 +47,49 @@ func addScheduledJobs(a *accounttest.Account, n int) {
 func TestChecksReachNewestSchedules(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		m := w.monitor(accounttest.New())
-		addScheduledJobs(m.account, 100)
-		m.account.Latency = slowRequest
-		if n := m.coldCheck(); n <= 0 || n == 100 || !strings.Contains(m.log.String(), "not all schedules read") {
-			t.Fatalf("the first check monitored %d jobs; log %s", n, &m.log)
+	inAccount(t, func(s *stepped) {
+		addScheduledJobs(s.Account, 100)
+		s.Account.Latency = slowRequest
+		if n := s.coldCheck(); n <= 0 || n == 100 || !strings.Contains(s.ObserverLog(), "not all schedules read") {
+			t.Fatalf("the first check monitored %d jobs; log %s", n, s.ObserverLog())
 		}
 		for range 2 {
-			if n := m.coldCheck(); n != 100 {
+			if n := s.coldCheck(); n != 100 {
 				t.Errorf("a later check monitored %d jobs", n)
 			}
 		}
-		delete(m.account.Functions, "job-000")
-		if err := m.send(m.input); err != nil || len(m.account.Messages) != 1 || !strings.Contains(m.account.Messages[0].Subject, "job-000 disappeared") {
-			t.Errorf("error %v, alerts %v", err, m.account.Messages)
+		delete(s.Account.Functions, "job-000")
+		if err := s.Check(); err != nil || len(s.Messages()) != 1 || !strings.Contains(s.Messages()[0].Subject, "job-000 disappeared") {
+			t.Errorf("error %v, alerts %v", err, s.Messages())
 		}
 	})
 }
 
 func TestUnrelatedAliasesDoNotHideJob(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		m := w.monitor(accounttest.New())
+	inAccount(t, func(s *stepped) {
 		for i := range 99 {
 			name := fmt.Sprint("a-", i)
-			m.account.Function(name)
-			m.account.Function(name + ":live")
-			m.account.Schedule(name, yearly, name+":live", "")
+			s.Account.Function(name)
+			s.Account.Function(name + ":live")
+			s.Account.Schedule(name, yearly, name+":live", "")
 		}
-		addScheduledJobs(m.account, 1)
-		m.account.Latency = slowRequest
-		if n := m.coldCheck(); n != 1 || m.account.Calls["GetFunctionConfiguration"] == 99 {
-			t.Errorf("monitored %d jobs after %v", n, m.account.Calls)
+		addScheduledJobs(s.Account, 1)
+		s.Account.Latency = slowRequest
+		if n := s.coldCheck(); n != 1 || s.Account.Calls["GetFunctionConfiguration"] == 99 {
+			t.Errorf("monitored %d jobs after %v", n, s.Account.Calls)
 		}
 	})
 }
 
 func TestDiscoveryThatCannotKeepUpOmitsSummary(t *testing.T) {
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		m := w.monitor(accounttest.New())
-		addScheduledJobs(m.account, 60)
-		m.coldCheck()
-		m.account.Latency = 100 * time.Second
-		if n := m.coldCheck(); n != -1 || !strings.Contains(m.log.String(), "lambda:ListFunctions did not finish") {
-			t.Errorf("the summary has %d jobs; log %s", n, &m.log)
+	inAccount(t, func(s *stepped) {
+		addScheduledJobs(s.Account, 60)
+		s.coldCheck()
+		s.Account.Latency = 100 * time.Second
+		if n := s.coldCheck(); n != -1 || !strings.Contains(s.ObserverLog(), "lambda:ListFunctions did not finish") {
+			t.Errorf("the summary has %d jobs; log %s", n, s.ObserverLog())
 		}
 	})
 }
@@ -99,22 +97,19 @@ func TestDiscoveryThatCannotKeepUpOmitsSummary(t *testing.T) {
 func TestUnreadTriggerStartsNoTick(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inWorld(t, func(w *world) {
-		m := w.monitor(accounttest.New())
-		m.env[installation.TagVariable] = installation.ContinueTag
-		addScheduledJobs(m.account, 99)
-		m.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"6h"}`)["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
-		m.account.Schedule("report", "cron(5 0 * * ? *)", "report", "")
-		invocations := 0
-		m.account.OnInvoke = func(string, []byte) { invocations++ }
-		m.coldCheck()
+	inAccount(t, func(s *stepped) {
+		s.Env[installation.TagVariable] = installation.ContinueTag
+		addScheduledJobs(s.Account, 99)
+		s.Account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"6h"}`)["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
+		s.Account.Schedule("report", "cron(5 0 * * ? *)", "report", "")
+		s.coldCheck()
 		time.Sleep(overdue.Every)
-		m.account.Latency = slowRequest
-		if m.coldCheck(); invocations != 0 {
-			t.Fatalf("%d invocations before the trigger was read", invocations)
+		s.Account.Latency = slowRequest
+		if s.coldCheck(); len(s.queue) != 0 {
+			t.Fatalf("%d invocations before the trigger was read", len(s.queue))
 		}
-		if m.coldCheck(); invocations != 1 {
-			t.Errorf("%d invocations after the trigger was read", invocations)
+		if s.coldCheck(); len(s.queue) != 1 {
+			t.Errorf("%d invocations after the trigger was read", len(s.queue))
 		}
 	})
 }

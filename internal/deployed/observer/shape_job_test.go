@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 // This file has the job of TestHandlerShapeProperties: a loop with code before and after it.
 
@@ -12,6 +12,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -135,7 +136,7 @@ func (j *shapedJob) work(ctx context.Context, run *singleton.Run) error {
 		}
 		j.attempts[a.share]++
 	})
-	j.tracef("handler: %+v, cursor %q, mishap %v", a.share, run.Cursor, a.mishap)
+	j.Note("handler: %+v, cursor %q, mishap %v", a.share, run.Cursor, a.mishap)
 	if a.mishap.kind == "guard" {
 		a.record("guard", a.partition)
 		a.bypassLoop()
@@ -226,10 +227,10 @@ func (a *attempt) reach(ctx context.Context, place string) error {
 	a.mishap = mishap{}
 	switch {
 	case kind == "stall":
-		invocationOf(ctx).stall(3 * time.Minute)
+		simulation.ProcessOf(ctx).Stall(3 * time.Minute)
 		return nil
 	case kind == "crash":
-		if invocationOf(ctx).kill(); committed {
+		if simulation.ProcessOf(ctx).Kill(); committed {
 			a.excuse(afterLoop, a.partition)
 		}
 		return errors.New("killed")

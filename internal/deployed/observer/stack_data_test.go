@@ -1,4 +1,4 @@
-package observer
+package observer_test
 
 // This file has the data table of the simulated stack, and handlers that write to it.
 
@@ -14,12 +14,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-var errDown = errors.New("the database is down")
+var errDown = simulation.ErrDown
 
 // increment returns a write that adds one to a counter, which reveals a repeated write.
 func increment(key string) types.TransactWriteItem {
@@ -57,11 +58,11 @@ func paged(pages int, each time.Duration, faults ...pageFault) singleton.Work {
 
 // wantPages checks how often the handler from paged has written each page of a tick.
 func (s *stack) wantPages(tick time.Duration, pages int, want int64) {
-	s.T.Helper()
-	for partition := range max(s.deployed().spec.Partitions, 1) {
+	s.Helper()
+	for partition := range max(s.deployed().Partitions, 1) {
 		for page := range pages {
 			if got := s.counter(pageKey(tick, partition, page)); got != want {
-				s.T.Fatalf("tick %s, partition %d: page %d was written %d times, want %d", tick, partition, page, got, want)
+				s.Fatalf("tick %s, partition %d: page %d was written %d times, want %d", tick, partition, page, got, want)
 			}
 		}
 	}

@@ -1,16 +1,12 @@
-package observer
+package observer_test
 
-// This file simulates a deployed stack on virtual time. The job's runner, the observer and the
-// alerts are real. Scheduler, Lambda, EventBridge, SNS and Parameter Store come from package
-// accounttest.
+// This file has the faults and the operator's commands of tests in which a stack runs on the
+// simulation's clock. Every time.Duration that stands for a time counts from night.
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -18,30 +14,20 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/wiring"
-	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
-	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-const (
-	jobName = "report"
-	day     = 24 * time.Hour
-)
-
-// night is the first tick. Every time.Duration that stands for a time counts from it.
-var night = time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC)
-
-func elapsed() time.Duration { return time.Since(night) }
-
-func until(at time.Duration) { time.Sleep(at - elapsed()) }
+const jobName = "report"
 
 // function is a job's deployed code and settings.
 type function struct {
@@ -53,7 +39,7 @@ type function struct {
 // trouble is a fault that lasts for some time.
 type trouble string
 
-// The troubles that the stack simulates by itself.
+// The troubles that need no help from the handler.
 const (
 	initCrashes      trouble = "init crashes"
 	scheduleDisabled trouble = "schedule disabled" // in Scheduler, without a deployment
@@ -80,151 +66,157 @@ func (a sentAlert) String() string {
 
 func (a sentAlert) recovery() bool { return strings.HasSuffix(a.subject, "recovered") }
 
+func (a sentAlert) onlySkips() bool { return strings.HasSuffix(a.subject, "skipped items") }
+
 type stack struct {
-	*singletontest.World
-	operator *control.Controls
-	observer *Observer
-	running  sync.WaitGroup
+	*simulation.Installation
+	controls *control.Controls
 
-	mu sync.Mutex
-	fn function
-	// transit returns the delay of each copy of an event or asynchronous invocation.
-	transit     func(salt int) []time.Duration
+	mu          sync.Mutex
 	troubles    []troubleWindow
-	invocations []*invocation
-	alerts      []sentAlert
-	skipAlerts  []sentAlert // alerts that report only skipped items
-	trace       []string
-	intervened  []time.Duration // when an operator paused or resumed the job, or edited its progress
-	over        bool
+	completedAt map[time.Duration]time.Time // by the time of an alert
+	intervened  []time.Duration             // when an operator paused or resumed the job, or edited its progress
 }
 
-// simulate creates a stack without jobs, and starts the test ten minutes before the first tick.
-// Events and invocations take a second to arrive. The context is canceled when the test returns. A
-// failed test logs the stack's trace.
-func simulate(t *testing.T, test func(context.Context, *stack)) {
-	t.Helper()
-	singletontest.Test(t, func(w *singletontest.World) {
-		s := &stack{World: w, operator: control.New(w.Process().Locks())}
-		s.transit = func(int) []time.Duration { return []time.Duration{time.Second} }
-		w.CreateTable("data", "pk", "")
-		until(-10 * time.Minute)
-		ctx, cancel := context.WithCancel(w.T.Context())
-		w.T.Cleanup(s.running.Wait) // killed invocations return only after the world has ended
-		defer func() {
-			cancel()
-			s.locked(func() {
-				if s.over = true; w.T.Failed() {
-					w.T.Logf("trace:\n%s", strings.Join(s.trace[max(0, len(s.trace)-1000):], "\n"))
-				}
-			})
-		}()
-		test(ctx, s)
-	})
-}
+func oneSecond([]byte) []time.Duration { return []time.Duration{time.Second} }
 
-// inStack deploys a function with shared monitoring.
-func inStack(t *testing.T, fn function, test func(s *stack)) {
+// simulate starts a test just before the last full check that precedes the first tick. The stack has no
+// jobs. Events and invocations take a second to arrive, and none is retried.
+func simulate(t *testing.T, test func(*stack)) {
 	t.Helper()
-	fn.spec.Name, fn.spec.Timeout = jobName, cmp.Or(fn.spec.Timeout, job.DefaultTimeout)
-	due, err := schedule.Parse(fn.spec.Schedule, "")
-	if err = errors.Join(err, fn.spec.Validate()); err != nil {
-		t.Fatal(err)
-	}
-	simulate(t, func(ctx context.Context, s *stack) {
-		s.fn = fn
-		s.startObserver(s.newAccount(func() []manifest.Job { //nolint:contextcheck // an invocation outlives its request
-			return []manifest.Job{{Spec: s.deployed().spec, Function: "function", Schedule: "schedule", Observer: "observer"}}
-		}))
-		s.running.Go(func() { s.scheduleChecks(ctx) })
-		s.running.Go(func() {
-			for at := night; sleep(ctx, time.Until(at)) == nil; at = due.From(night).Next(at) {
-				if !s.has(scheduleDisabled) && !s.has(scheduleDeleted) && !s.has(deliveriesLost) {
-					s.invokeLater(s.encode(singletontest.At(at))) //nolint:contextcheck // an invocation outlives its request
-				}
-			}
-		})
+	options := simulation.Options{Stack: true, Start: night.Add(-overdue.Every - time.Second)}
+	simulation.Run(t, options, func(simulated *simulation.Installation) {
+		s := &stack{Installation: simulated, controls: control.New(simulated.Locks), completedAt: map[time.Duration]time.Time{}}
+		s.Must(dynamotest.CreateTable(s.Context(), s.DB.Client(), "data", "pk", ""))
+		s.Env[installation.TopicVariable] = "topic" // without a region, which the printed commands would repeat
+		s.RestartObserver()
+		s.Transit = oneSecond
+		s.OtherObserver = s.observe
+		receive := s.Account.OnPublish
+		s.Account.OnPublish = func(m accounttest.Message) {
+			s.locked(func() { s.completedAt[elapsed()] = s.Completed(jobName) })
+			receive(m)
+		}
+		s.deployedAt(-time.Hour)
+		s.suffer(deliveriesLost, -time.Hour, 0)
 		test(s)
 	})
 }
 
-// startObserver creates the observer. The account serves its requests to all services except DynamoDB.
-func (s *stack) startObserver(account *accounttest.Account) {
-	app := &wiring.App{Locks: s.Process().Locks(), PartitionKey: "pk", SortKey: "sk", Logger: slog.New(slog.DiscardHandler), AWS: account.Config()}
-	env := map[string]string{installation.TopicVariable: "topic", "AWS_LAMBDA_FUNCTION_NAME": "observer", describe.Manifest: "/solotick/test/jobs"}
-	o, err := New(func(name string) string { return env[name] }, app, s.Client())
-	s.must(err)
-	s.observer = o
-}
-
-// scheduleChecks is the observer's schedule. Each check starts 20 seconds after it is due.
-func (s *stack) scheduleChecks(ctx context.Context) {
-	every := overdue.Every
-	if s.deployed().spec.FinishWithin > 0 {
-		every = overdue.WorkEvery
-	}
-	for at := time.Now(); sleep(ctx, time.Until(at)+20*time.Second) == nil; at = at.Add(every) {
-		input, _ := json.Marshal(overdue.Input{
-			Jobs: []overdue.JobEntry{overdue.NewJob(s.deployed().spec, 0, false)}, Schedules: map[string]string{jobName: "schedule"}, Time: at.UTC().Format(time.RFC3339),
-		})
-		s.running.Go(func() { s.observe(input) }) //nolint:contextcheck // a check finishes even if the schedule ends
-	}
-}
-
-func (s *stack) observe(input []byte) {
-	if s.has(observerDown) {
-		return
-	}
-	if err := s.observer.Handle(s.T.Context(), input); err != nil {
-		s.tracef("observer: %v", err)
-	}
-}
-
-// newAccount returns an account whose manifest lists the given jobs, and which records alerts.
-func (s *stack) newAccount(jobs func() []manifest.Job) *accounttest.Account {
-	a := accounttest.New()
-	a.Cloud.Manifest = func() manifest.Manifest { return manifest.Manifest{Table: manifest.Table{Name: "locks"}, Jobs: jobs()} }
-	a.Cloud.Deployed = func() time.Time { return night.Add(-time.Hour) }
-	a.OnInvoke = func(_ string, input []byte) { s.invokeLater(input) }
-	a.OnPublish = s.recordAlert
-	a.Drift = func(j *manifest.Job) {
-		if j.Disabled = s.has(scheduleDisabled); s.has(scheduleDeleted) {
-			j.Schedule = ""
+// inStack deploys one job, whose first tick is at night.
+func inStack(t *testing.T, fn function, test func(s *stack)) {
+	t.Helper()
+	fn.spec.Name = jobName
+	fn.spec.Timeout = cmp.Or(fn.spec.Timeout, job.DefaultTimeout)
+	simulate(t, func(s *stack) {
+		s.Must(fn.spec.Validate())
+		f := s.Function(jobName)
+		f.Work = fn.work
+		if fn.spec.Partitions > 0 {
+			f.Final = fn.final
 		}
-	}
-	return a
-}
-
-func (s *stack) recordAlert(m accounttest.Message) {
-	a := sentAlert{elapsed(), m.Subject, m.Text, s.Completed(jobName)}
-	s.locked(func() {
-		if strings.HasSuffix(a.subject, "skipped items") {
-			s.skipAlerts = append(s.skipAlerts, a)
-		} else {
-			s.alerts = append(s.alerts, a)
+		if fn.ordered {
+			f.Options = append(f.Options, singleton.WithTickOrder())
 		}
+		s.checkEvery(overdue.Every)
+		if fn.spec.FinishWithin > 0 {
+			s.checkEvery(overdue.WorkEvery)
+		}
+		s.deploy(fn.spec, elapsed())
+		test(s)
 	})
-	s.tracef("ALERT %s", a)
 }
 
-func (s *stack) transmit(salt int, receive func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.over {
-		return
+func (s *stack) observe(ctx context.Context, event []byte) error {
+	if s.has(observerDown) {
+		return nil
 	}
-	for _, delay := range s.transit(salt) {
-		s.running.Go(func() {
-			if sleep(s.T.Context(), delay) == nil {
-				receive()
-			}
-		})
+	if err := s.Observer.Handle(ctx, event); err != nil {
+		s.Note("observer: %v", err)
 	}
+	return nil
+}
+
+func (s *stack) checkEvery(period time.Duration) { s.Edit(func() { s.CheckEvery = period }) }
+
+// deployedAt sets the time at which the manifest was stored. Call it before the first check.
+func (s *stack) deployedAt(at time.Duration) {
+	s.Edit(func() { s.Account.Cloud.Deployed = func() time.Time { return night.Add(at) } })
+}
+
+// deploy deploys the job of inStack. Its schedule keeps the troubles that it has at the given time.
+func (s *stack) deploy(spec job.Spec, at time.Duration) {
+	s.DeployJob(manifest.Job{Spec: spec, Observer: installation.Observer})
+	switch {
+	case s.had(scheduleDeleted, at, at):
+		s.DeleteTrigger(jobName)
+	case s.had(scheduleDisabled, at, at):
+		s.Disable(jobName)
+	}
+}
+
+// deployed returns the current settings of the job of inStack.
+func (s *stack) deployed() job.Spec { return s.Account.Cloud.Manifest().Jobs[0].Spec }
+
+// suffer schedules a trouble. Its start and end precede a tick or a check of the same instant.
+func (s *stack) suffer(what trouble, from, to time.Duration) {
+	s.locked(func() { s.troubles = append(s.troubles, troubleWindow{what, from, to}) })
+	for _, at := range []time.Duration{from, to} {
+		if at <= elapsed() {
+			s.apply(what, elapsed())
+		} else {
+			time.AfterFunc(at-elapsed()-time.Nanosecond, func() { s.apply(what, at) })
+		}
+	}
+}
+
+// apply gives the simulation the state that a trouble has at a time.
+func (s *stack) apply(what trouble, at time.Duration) {
+	present := s.had(what, at, at)
+	switch what {
+	case initCrashes:
+		f := s.Function(jobName)
+		s.Edit(func() { f.Crashes = present })
+	case deliveriesLost:
+		s.Edit(func() { s.DropTicks = present })
+	case scheduleDisabled, scheduleDeleted:
+		s.deploy(s.deployed(), at)
+	default: // the observer or the handler asks for the trouble
+	}
+}
+
+func (s *stack) has(what trouble) bool { return s.had(what, elapsed(), elapsed()) }
+
+// had reports whether a trouble is present at any time of an interval.
+func (s *stack) had(what trouble, from, to time.Duration) (found bool) {
+	s.locked(func() {
+		found = slices.ContainsFunc(s.troubles, func(w troubleWindow) bool { return w.trouble == what && w.from <= to && from < w.to })
+	})
+	return found
+}
+
+// runJob invokes a job like `solotick run`, and waits for the result or the function's timeout.
+func (s *stack) runJob(name string, tick events.Tick) (singleton.Result, error) {
+	out := s.Invoke(name, s.encode(tick))
+	return out.Result, out.Err
+}
+
+func (s *stack) run(tick events.Tick) (singleton.Result, error) { return s.runJob(jobName, tick) }
+
+// send delivers a tick asynchronously.
+func (s *stack) send(tick events.Tick) { s.Send(jobName, s.encode(tick), 0) }
+
+func (s *stack) encode(tick events.Tick) []byte {
+	input, err := events.Encode(tick, time.Now())
+	if err != nil {
+		s.Error(err)
+	}
+	return input
 }
 
 // announce publishes an operator's change to a job if it succeeded, as the CLI does. It returns err.
 func (s *stack) announce(name string, action events.Control, err error) error {
-	if s.tracef("OPERATOR %s %s: %v", action, name, err); err != nil {
+	if s.Note("OPERATOR %s %s: %v", action, name, err); err != nil {
 		return err
 	}
 	h := events.Header{Job: name, At: time.Now()}
@@ -234,7 +226,7 @@ func (s *stack) announce(name string, action events.Control, err error) error {
 	if action != events.ControlStop && action != events.ControlRelease {
 		s.locked(func() { s.intervened = append(s.intervened, elapsed()) })
 	}
-	return s.publish(s.T.Context(), events.ControlChanged{Header: h, Control: action, By: "operator"})
+	return s.Publish(s.Context(), events.ControlChanged{Header: h, Control: action, By: "operator"})
 }
 
 func (s *stack) operated(action events.Control, err error) error {
@@ -242,62 +234,65 @@ func (s *stack) operated(action events.Control, err error) error {
 }
 
 func (s *stack) stopTick() error {
-	return s.operated(events.ControlStop, s.operator.StopTick(s.T.Context(), jobName, "operator"))
+	return s.operated(events.ControlStop, s.controls.StopTick(s.Context(), jobName, "operator"))
 }
 
-// pause pauses the job for d, or until it is resumed if d is zero.
-func (s *stack) pause(d time.Duration) (control.Pause, error) {
+// pause pauses a job for d, or until it is resumed if d is zero.
+func (s *stack) pause(name string, d time.Duration) (control.Pause, error) {
 	p := control.Pause{By: "operator", Why: "incident"}
 	if d > 0 {
 		p.Until = time.Now().Add(d)
 	}
-	p, err := s.operator.Pause(s.T.Context(), jobName, p)
-	return p, s.operated(events.ControlPause, err)
+	p, err := s.controls.Pause(s.Context(), name, p)
+	return p, s.announce(name, events.ControlPause, err)
+}
+
+func (s *stack) pauseFor(name string, d time.Duration) error {
+	_, err := s.pause(name, d)
+	return err
 }
 
 func (s *stack) look() control.State { return s.state(jobName) }
 
 func (s *stack) state(name string) control.State {
-	s.T.Helper()
-	state, err := s.operator.Look(s.T.Context(), name)
-	s.must(err)
+	s.Helper()
+	state, err := s.controls.Look(s.Context(), name)
+	s.Must(err)
 	return state
 }
 
-// suffer schedules a trouble.
-func (s *stack) suffer(what trouble, from, to time.Duration) {
-	s.locked(func() { s.troubles = append(s.troubles, troubleWindow{what, from, to}) })
-}
-
-func (s *stack) has(what trouble) bool { return s.had(what, elapsed()) }
-
-// had reports whether a trouble was present at any time since the given time.
-func (s *stack) had(what trouble, since time.Duration) (found bool) {
-	now := elapsed()
-	s.locked(func() {
-		found = slices.ContainsFunc(s.troubles, func(w troubleWindow) bool { return w.trouble == what && w.from <= now && since < w.to })
-	})
-	return found
-}
-
-func (s *stack) deployed() (fn function) {
-	s.locked(func() { fn = s.fn })
-	return fn
-}
-
 // invokedSince returns the invocations that arrived at or after a time.
-func (s *stack) invokedSince(at time.Duration) (list []*invocation) {
-	s.locked(func() { list = slices.Clone(s.invocations) })
-	return slices.DeleteFunc(list, func(i *invocation) bool { return i.arrived < at })
+func (s *stack) invokedSince(at time.Duration) []*simulation.Process {
+	return slices.DeleteFunc(s.Processes(), func(p *simulation.Process) bool { return arrival(p) < at })
 }
 
-func (s *stack) alertsSince(at time.Duration) (list []sentAlert) {
-	s.locked(func() { list = slices.Clone(s.alerts) })
-	return slices.DeleteFunc(list, func(a sentAlert) bool { return a.at < at })
+func arrival(p *simulation.Process) time.Duration { return p.Arrived.Sub(night) }
+
+func (s *stack) allAlerts() (all []sentAlert) {
+	for _, m := range s.Messages() {
+		a := sentAlert{at: m.At.Sub(night), subject: m.Subject, text: m.Text}
+		s.locked(func() { a.completed = s.completedAt[a.at] })
+		all = append(all, a)
+	}
+	return all
+}
+
+// alertsSince omits the alerts that report only skipped items.
+func (s *stack) alertsSince(at time.Duration) []sentAlert {
+	return slices.DeleteFunc(s.allAlerts(), func(a sentAlert) bool { return a.at < at || a.onlySkips() })
 }
 
 func (s *stack) problemsSince(at time.Duration) []sentAlert {
 	return slices.DeleteFunc(s.alertsSince(at), sentAlert.recovery)
+}
+
+// Completed returns a job's last completed tick, or zero. It sends no request, so no fault affects it.
+func (s *stack) Completed(name string) time.Time {
+	ms, err := attribute.Integer(s.DB.Item(installation.Name, simulation.LockKey(name))[lockkit.AttrTick])
+	if err != nil {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
 }
 
 // completed reports whether a tick or a later tick is completed.
@@ -323,16 +318,4 @@ func (s *stack) locked(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f()
-}
-
-func (s *stack) tracef(format string, args ...any) {
-	line := fmt.Sprintf("%s %s", elapsed().Round(time.Millisecond), fmt.Sprintf(format, args...))
-	s.locked(func() { s.trace = append(s.trace, line) })
-}
-
-func (s *stack) must(err error) {
-	s.T.Helper()
-	if err != nil {
-		s.T.Fatal(err)
-	}
 }

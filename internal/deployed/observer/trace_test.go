@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -29,7 +30,7 @@ func TestContinuationHasNoTraceHeader(t *testing.T) {
 			return &http.Response{StatusCode: http.StatusAccepted, Body: http.NoBody}, nil
 		}),
 	})
-	j := catalog.FromManifest(manifest.Job{Spec: longJob, Function: "f-long"})
+	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "long", FinishWithin: time.Hour}, Function: "f-long"})
 	if err := (lambdaInvoker{client, slog.Default()}).Invoke(t.Context(), j, events.Tick{Time: time.Unix(1, 0), Source: events.KindContinuation}); err != nil {
 		t.Fatal(err)
 	}
