@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Input is what [Assess] knows about a job. Job and Now are required.
+// Input holds the arguments of [Assess]. Job and Now are required.
 type Input struct {
 	Job  catalog.Job
 	Lock control.State
@@ -24,7 +24,7 @@ type Input struct {
 	Evidence *StoredEvidence
 }
 
-// StoredEvidence is what the table holds about a job's unfinished work, apart from the lock item. Package
+// StoredEvidence holds the records of a job's unfinished work, apart from the lock item. Package
 // records reads it.
 type StoredEvidence struct {
 	Completions   []history.Entry // see [Report.CompletionQuery]

@@ -22,7 +22,7 @@ func (s *Store) ReadForCheck(ctx context.Context, in health.Input) *health.Store
 	return e
 }
 
-// read assesses the job with what it knows so far, to omit the requests that cannot change the report.
+// read assesses the job between requests, to omit the requests that cannot change the report.
 func (s *Store) read(ctx context.Context, in health.Input, withLedger bool) *health.StoredEvidence {
 	job := in.Job.Spec.Name
 	r := health.Assess(in)
