@@ -113,6 +113,61 @@ func TestLostJobPages(t *testing.T) {
 	})
 }
 
+func TestBypassPagesEvenIfJobLooksRetired(t *testing.T) {
+	slow.SkipIfShort(t)
+	alias := simulation.Function{Alias: "live"}
+	goAlias := simulation.Function{Alias: "live", Runtime: simulation.GoStart}
+	pauseAndRollBack := func(p *pager) {
+		p.Want(exitOK, "pause export --reason repair")
+		p.RollBackAlias(p.f)
+		p.expect(15)
+		p.expect(25, "trigger bypassed")
+	}
+	restored := func(p *pager) {
+		pauseAndRollBack(p)
+		p.expect(65)
+		if calls := p.Calls()["export"]; calls != 2 {
+			p.Errorf("%d calls, want a second call that ignores the pause", calls)
+		}
+		p.Deploy(p.f)
+		p.Want(exitOK, "resume export")
+		p.expect(75, "resolve recovered")
+	}
+	closed := func(p *pager) {
+		pauseAndRollBack(p)
+		p.closeIncident()
+		p.expect(75, "resolve closed")
+	}
+	runPagerCases(t, []pagerCase{
+		{name: "pause, rollback and new deployment", function: alias, run: restored},
+		{name: "pause, rollback and closure", function: alias, run: closed},
+		{name: "pause, rollback and closure of a Go job", function: goAlias, run: closed},
+		{name: "pause, rollback and deletion of the trigger", function: alias, run: func(p *pager) {
+			pauseAndRollBack(p)
+			p.DeleteTrigger("export")
+			p.expect(45, "resolve disappeared")
+		}},
+		{name: "pause and input without a tick", function: simulation.Function{Scheduler: true, Input: inputWithTick}, run: func(p *pager) {
+			p.Want(exitOK, "pause export --reason repair")
+			p.Account.Edit(func() { p.Account.Schedule("export", simulation.Hourly, "export", `{"full":true}`) })
+			p.expect(25, "trigger bypassed")
+		}},
+		{name: "rollback next to a new trigger", function: alias, run: func(p *pager) {
+			p.addRule("new", simulation.Nightly, "export", "ENABLED")
+			p.expect(15)
+			p.RollBackAlias(p.f)
+			p.expect(35, "trigger bypassed")
+		}},
+		{name: "rollback enables a trigger that was always off", function: alias, run: func(p *pager) {
+			p.addRule("spare", simulation.Nightly, "export:live", "DISABLED")
+			p.expect(15)
+			p.RollBackAlias(p.f)
+			p.Enable("spare")
+			p.expect(35, "trigger bypassed", "trigger bypassed")
+		}},
+	})
+}
+
 func TestRemovedJobDoesNotPage(t *testing.T) {
 	slow.SkipIfShort(t)
 	const notice = "notice disappeared"
@@ -169,6 +224,28 @@ func TestRemovedJobDoesNotPage(t *testing.T) {
 			p.DeleteTrigger("export")
 			p.addRule("new", simulation.Hourly, "export", "DISABLED")
 			p.expect(35, notice)
+		}},
+		{name: "pause, then delete the trigger of an alias", function: simulation.Function{Alias: "live"}, run: func(p *pager) {
+			p.Want(exitOK, "pause export --reason retired")
+			p.DeleteTrigger("export")
+			p.RollBackAlias(p.f)
+			p.expect(35, notice)
+		}},
+		{name: "pause, then delete next to an unlocked trigger", function: simulation.Function{Scheduler: true, Input: inputWithTick}, run: func(p *pager) {
+			p.Account.Edit(func() { p.Account.Schedule("warmer", simulation.Nightly, "export", `{"warm":true}`) })
+			p.expect(15)
+			p.Want(exitOK, "pause export --reason retired")
+			p.DeleteTrigger("export")
+			p.expect(45, notice)
+		}},
+		{name: "rollback after the end date of a paused job", function: simulation.Function{Alias: "live", Scheduler: true}, run: func(p *pager) {
+			p.Want(exitOK, "pause export --reason retired")
+			p.setDate("EndDate", 70)
+			p.expect(65)
+			p.Until(nightMinute(105))
+			p.seen = len(p.Alerts()) // the notices about the pause and the end date
+			p.RollBackAlias(p.f)
+			p.expect(135, notice)
 		}},
 		{name: "job was already off", run: func(p *pager) {
 			p.addRule("spare", simulation.Hourly, "export", "DISABLED")

@@ -35,6 +35,9 @@ type lostJob struct {
 	record alert.Record
 	isLost bool // false if the job was removed on purpose
 	err    error
+	// firesUnlocked is set if the job's own trigger still fires, and takes no lock. Bypassed alone can refer to
+	// another trigger of the function, or to a schedule that has ended.
+	firesUnlocked bool
 }
 
 // findLost moves the lost jobs from c.Jobs to c.lost. It also drops the substitute job that discovery
@@ -105,7 +108,8 @@ func (o *Observer) examine(ctx context.Context, c *check, candidate lostJob) los
 	}
 	candidate, certain := c.explainLoss(candidate) // certain if the trigger of an unlisted job bypasses the lock
 	onPurpose := candidate.Reason == ""
-	if onPurpose || (!certain && c.replaced(candidate)) {
+	mayBeReplaced := !certain && !candidate.firesUnlocked
+	if onPurpose || (mayBeReplaced && c.replaced(candidate)) {
 		return candidate // not lost
 	}
 	var err error
@@ -124,20 +128,25 @@ func (o *Observer) examine(ctx context.Context, c *check, candidate lostJob) los
 	return candidate
 }
 
-// explainLoss sets a candidate's Reason and Bypassed. The reason stays empty if nothing suggests an
+// explainLoss sets a candidate's Reason, Bypassed and firesUnlocked. The reason stays empty if nothing suggests an
 // accident; see [discovery.Loss].
 //
 // The loss is certain if the job is no longer listed, but its trigger still invokes the function. No
 // replacement or pause excuses such a loss.
 func (c *check) explainLoss(candidate lostJob) (_ lostJob, certain bool) {
 	record := candidate.record
+	ownTriggerBypasses := false
 	if t, found := discovery.Bypassing(c.functions, record.Name(), record.Job.Name); found {
 		candidate.Reason = t.Name() + " still invokes the function, but now bypasses the lock, so runs can overlap and ignore a pause"
 		candidate.Bypassed = true
 		certain = !candidate.Remains
+		ownTriggerBypasses = t.Name() == record.Trigger
 	} else if record.HadTrigger() {
 		candidate.Reason, candidate.Bypassed = discovery.Loss(c.functions, record.Name(), record.Trigger)
+		ownTriggerBypasses = candidate.Bypassed
 	}
+	scheduleEnded := record.Ends != 0 && record.Ends < candidate.Since.UnixMilli()
+	candidate.firesUnlocked = ownTriggerBypasses && !scheduleEnded
 	return candidate, certain
 }
 
@@ -190,12 +199,16 @@ func (c *check) replaced(lost lostJob) bool {
 // wasRetired reports whether the job had already stopped for good when it lost its trigger, so that the
 // loss is not an accident. That is so if it was paused indefinitely, past its last tick, or disabled without
 // an alert. The result is always false for a job that is still listed, if an alert has reported its trigger as off.
+// If the trigger still fires without the lock, only its last tick retires the job.
 func (l lostJob) wasRetired() bool {
 	record := l.record
 	reportedOff := record.State == alert.Disabled || record.State == alert.Bypassed || record.Off
 	stillListed := l.Remains
 	if reportedOff && stillListed { // it must count as lost, because an operator can close only a lost job's incident
 		return false
+	}
+	if l.firesUnlocked { // the trigger is enabled, and its runs ignore a pause
+		return l.pastLastTick()
 	}
 	pause := l.Lock.Paused
 	pausedForGood := pause != nil && pause.Until.IsZero() && pause.At.Before(l.Since)
