@@ -59,3 +59,13 @@ func TestChangesReportEachStepOfChainOnce(t *testing.T) {
 		before = now
 	}
 }
+
+func TestTickThatCompletedBetweenPollsIsNotCalledQueued(t *testing.T) {
+	tick := at(t, "2026-12-17T01:00:00Z")
+	before := newSnapshot(catalog.Job{}, control.State{}, tick)
+	after := newSnapshot(catalog.Job{}, control.State{Tick: tick, Pending: tick}, tick)
+	got := changes(before, after, time.UTC)
+	if !slices.EqualFunc(got, []string{"is completed"}, strings.Contains) {
+		t.Errorf("got %q, want only the completion", got)
+	}
+}
