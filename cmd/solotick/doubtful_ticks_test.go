@@ -62,3 +62,12 @@ func TestPauseWarnsAboutHolderThatIgnoresIt(t *testing.T) {
 		}
 	})
 }
+
+func TestReleaseSaysHowToEndHolderThatIgnoresStop(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		lease, err := s.Locks.Acquire(s.Context(), "sweeper", 30*time.Second)
+		s.Must(err)
+		s.Want(exitFailed, "release sweeper --table solotick --reason repair", "terminate its process")
+		s.Must(lease.Release(s.Context()))
+	})
+}
