@@ -37,8 +37,8 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 }
 
 // describeHolder adds the last observed holder to the context's error. It also adds a hint if the
-// deadline was shorter than the wait for a takeover, because a caller with such a deadline can
-// never replace a dead holder.
+// deadline was shorter than the wait for a takeover, because a new process with such a deadline
+// can replace a dead holder only with WithClockExpiry.
 func (a *acquisition) describeHolder(err error) error {
 	now := a.t.clock.Now().Mono
 	err = fmt.Errorf("%w; last seen held by %s with token %d, no renewal seen for %s (lease %s)", err,
@@ -51,5 +51,16 @@ func (a *acquisition) describeHolder(err error) error {
 	if a.sawAlive || waited-time.Second > needed || !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	return fmt.Errorf("%w; a deadline of %s is too short to take over if that holder is dead: allow more than %s, or use a shorter lease", err, waited.Round(time.Millisecond), needed)
+
+	err = fmt.Errorf("%w; a deadline of %s is too short to take over if that holder is dead: allow more than %s, or use a shorter lease", err, waited.Round(time.Millisecond), needed)
+	switch {
+	case a.seen.sent == 0: // WithClockExpiry needs the holder's timestamp
+		return err
+	case a.t.cfg.clockExpiry:
+		return fmt.Errorf("%w; WithClockExpiry lets a retry take over %s after the last renewal", err, add(needed, a.t.cfg.expirySkew))
+	case a.ext != nil: // most jobs cannot choose their LockTable's options
+		return err
+	default:
+		return fmt.Errorf("%w; if your clocks are synchronized, WithClockExpiry takes over a long-dead lock without waiting", err)
+	}
 }

@@ -202,6 +202,9 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		a.t.cache.forget(a.name)
 		a.seen = observation{r, now}
 	}
+	if a.t.cfg.clockExpiry {
+		a.seen.backdate(a.t.clock.Now(), a.t.cfg.expirySkew)
+	}
 	if a.mustWait() {
 		a.blocked = 0
 	}

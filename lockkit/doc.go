@@ -8,7 +8,8 @@
 //
 // # Everyday API
 //
-//   - [New] and the With options create a [LockTable]. In a Lambda function, use [NewFromEnv].
+//   - [New] and the With options create a [LockTable]. In a Lambda function, use [NewFromEnv]
+//     and [WithClockExpiry].
 //   - [LockTable.Acquire] waits for a lock, and [LockTable.TryAcquire] does not. With
 //     [GiveUpWhenAlive], Acquire returns [ErrHeld] instead of waiting for a live holder.
 //   - [Lease.Write] writes only while the lease holds the lock. [Lease.Context] stops your work if
@@ -24,7 +25,8 @@
 //   - Every acquire gets a higher token, even after the lock item is deleted. [Lease.Token]
 //     lists the exceptions.
 //   - A running holder learns that its lease has ended before a contender can take over, even
-//     if DynamoDB is unreachable or wall clocks disagree.
+//     if DynamoDB is unreachable or wall clocks disagree. With [WithClockExpiry] or
+//     [WithMaxClockSkew], the clocks must agree within the skew that you pass.
 //   - A lease that has ended is never renewed.
 //   - A transaction with [Lease.ConditionCheck] commits only while the lock item has the
 //     lease's owner and token.

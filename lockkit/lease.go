@@ -31,8 +31,8 @@ import (
 //	1.0 of a lease  the earliest takeover, plus any takeover delay
 //
 // The holder also checks its wall clock, because the monotonic clock stops while a machine is
-// suspended. Contenders use the renewal timestamp on the item to schedule polls, never to
-// expire a lease.
+// suspended. Contenders use the renewal timestamp on the item to schedule polls. They use it to
+// expire a lease only with [WithClockExpiry].
 //
 // Use a lease of at least ten seconds with [Lease.Write], [Lease.Transact] or
 // [Lease.ConditionCheck]. A transaction that stalls inside DynamoDB can block renewals for

@@ -10,7 +10,7 @@ import (
 
 // observation is a lock record and the monotonic time when its version was first seen. That
 // time is taken after the response arrives. The holder measures from before it sent the write,
-// so the lease always expires for the holder first.
+// so the lease always expires for the holder first. WithClockExpiry can backdate that time.
 type observation struct {
 	record
 	since time.Duration
@@ -18,6 +18,19 @@ type observation struct {
 
 // matches reports whether r has the observed owner and version.
 func (o *observation) matches(r *record) bool { return o.owner == r.owner && o.version == r.version }
+
+// backdate moves o.since back to the latest time at which the holder can have sent the observed
+// version, if the two wall clocks differ by at most maxSkew.
+func (o *observation) backdate(now clock.Instant, maxSkew time.Duration) {
+	if o.sent == 0 {
+		return
+	}
+
+	age := now.Wall - o.sent - time.Millisecond // timestamps are rounded down
+	if age > maxSkew {
+		o.since = min(o.since, now.Mono-(age-maxSkew))
+	}
+}
 
 // expires returns the time at which a contender may treat the observed lease as expired: one lease
 // duration plus the takeover delay after it first saw the current record version.

@@ -15,7 +15,7 @@ const maxPollInterval = 10 * time.Second
 //
 // The takeover countdown starts when a waiter sees the holder's last renewal, so the best time
 // to poll is just after each renewal. polling predicts renewals from the timestamp on the
-// item. That timestamp comes from another machine's clock, so it is never used to decide that
+// item. That timestamp comes from another machine's clock, so polling never decides that
 // a lease has expired. If the predictions are wrong, polling instead estimates the renewal
 // times from the polls that saw a new record version.
 //

@@ -68,6 +68,8 @@ type config struct {
 	adaptive      bool          // set by WithAdaptivePolling
 	skew          time.Duration // set by WithMaxClockSkew
 	hasMaxSkew    bool          // whether WithMaxClockSkew was used
+	expirySkew    time.Duration // set by WithClockExpiry
+	clockExpiry   bool          // whether WithClockExpiry applies
 	logger        *slog.Logger  // may be nil
 	tracer        Tracer        // may be nil
 }
@@ -136,10 +138,29 @@ func WithAdaptivePolling() Option {
 }
 
 // WithMaxClockSkew allows an immediate takeover once the holder's [Until] time is more than d
-// in the past. This is the only option whose safety depends on comparing wall clocks. Use it
-// only if the clocks are known to differ by at most d.
+// in the past. Use it only if the wall clocks are known to differ by at most d. To recover from
+// crashes without Until, use [WithClockExpiry].
 func WithMaxClockSkew(d time.Duration) Option {
 	return func(c *config) { c.skew, c.hasMaxSkew = d, true }
+}
+
+// WithClockExpiry lets a contender take over immediately if the holder's last acquire or renewal
+// is older than the holder's lease, the takeover delay and maxSkew together. Without the option,
+// a new process watches a dead holder for a whole lease, however old the crash. A recent crash
+// still costs up to one lease. The option applies to Acquire, TryAcquire and RunAsLeader, and the
+// holder does not need it.
+//
+// The contender compares its wall clock with the holder's timestamp. If their clocks differ by
+// more than maxSkew, it can replace a live holder. [Lease.Write] still rejects that holder's
+// writes. maxSkew must not be negative.
+//
+// The option has no effect on a holder that stores no timestamp, such as the .NET library. It is
+// ignored under `solotick up --debug`, where a lease outlasts a breakpoint.
+func WithClockExpiry(maxSkew time.Duration) Option {
+	return func(c *config) {
+		c.clockExpiry = true
+		c.expirySkew = maxSkew
+	}
 }
 
 // New returns a LockTable for an existing table. It sends no request, so a missing table is
@@ -164,6 +185,9 @@ func New(client Client, table string, opts ...Option) (*LockTable, error) {
 	}
 	if c.ttl != "" && c.retention == 0 {
 		c.retention = 30 * 24 * time.Hour
+	}
+	if clock.CanPause(t.clock) {
+		c.clockExpiry = false // a holder at a breakpoint keeps its lease while its timestamp ages
 	}
 
 	if err := c.check(client, table); err != nil {
@@ -190,6 +214,7 @@ func (c *config) check(client Client, table string) error {
 	errs.expect(c.takeoverDelay >= 0, "invalid takeover delay %s: must not be negative", c.takeoverDelay)
 	errs.expect(c.margin >= 0 && c.margin < 0.5, "invalid safety margin %v: must be at least 0 and less than 0.5", c.margin)
 	errs.expect(c.skew >= 0, "invalid maximum clock skew %s: must not be negative", c.skew)
+	errs.expect(c.expirySkew >= 0, "invalid WithClockExpiry skew %s: must not be negative", c.expirySkew)
 	errs.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 to poll after each renewal", c.interval)
 	return errors.Join(append(errs, checkLabel(c.label))...)
 }

@@ -62,6 +62,12 @@ func FromEnv() Clock {
 	return System()
 }
 
+// CanPause reports whether a debugger can pause c.
+func CanPause(c Clock) bool {
+	_, ok := c.(*pausable)
+	return ok
+}
+
 // System returns the operating system's clock, which never pauses.
 func System() Clock { return system{start: time.Now()} }
 
