@@ -92,22 +92,22 @@ func checkGuideFunction(t *testing.T, project string) string {
 	return credit
 }
 
-// checkLockPrefix replaces the function's code with the README's sample, which accepts any lock name.
+// checkLockPrefix replaces the function's code with a copy that adds no prefix to the lock's name.
 func checkLockPrefix(t *testing.T, project, function string) {
 	t.Helper()
-	code, err := zipped(filepath.Join(project, "dist", "save"))
+	code, err := zipped(filepath.Join(project, "dist", "anylock"))
 	noError(t, err)
 	updated, err := deployed.functions.UpdateFunctionCode(t.Context(), &lambda.UpdateFunctionCodeInput{FunctionName: &function, ZipFile: code})
 	noError(t, err)
 
 	for lock, allowed := range map[string]bool{"customer/bob": true, "customer-report": false, "old/customer/bob": false} {
-		got := response(t, function, fmt.Sprintf(`{"lock": %q}`, lock))
+		got := response(t, function, fmt.Sprintf(`{"customer": %q}`, lock))
 		denied := strings.Contains(got, "AccessDenied") && strings.Contains(got, "dynamodb:UpdateItem")
 		if denied == allowed {
 			t.Errorf("lock %s: denied = %t: %s", lock, denied, got)
 		}
 
-		written := storedItem(t, updated.Environment.Variables["SHOP_TABLE"], lock) != nil
+		written := storedItem(t, updated.Environment.Variables["SHOP_TABLE"], "BALANCE#"+lock) != nil
 		if written != allowed {
 			t.Errorf("lock %s: written = %t: %s", lock, written, got)
 		}
@@ -132,7 +132,7 @@ func synthesizeGuides(t *testing.T) string {
 	buildCredit, _, _ := strings.Cut(readme.Block(t, lockGuide, "commands: deploy"), "\nnpx ")
 	runScript(t, project, buildCredit)
 	runScript(t, project, readme.Block(t, deployGuide, "commands: build job"))
-	runScript(t, project, "CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o dist/save/bootstrap ./save")
+	runScript(t, project, "CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o dist/anylock/bootstrap ./anylock")
 	runScript(t, project, "go build ./localdb ./sweeper") // package readme runs these programs
 	runScript(t, project, "CDK_OUTDIR=cdk.out go run ./infra")
 	return project
@@ -144,18 +144,19 @@ func guideFiles(t *testing.T) map[string]string {
 	const testdata = "infra/e2e/testdata/shop/"
 	files := map[string]string{
 		"infra/billing.go": string(read(t, testdata+"infra/billing.go")),
-		"save/main.go":     string(read(t, testdata+"save/main.go")) + readme.Block(t, frontPage, "file: save/main.go"),
 	}
 	for page, paths := range map[string][]string{
-		frontPage:                  {"refill/main.go"},
+		frontPage:                  {"refill/main.go", "credit/main.go"},
 		deployGuide:                {"jobs/jobs.go", "infra/jobs.go"},
-		lockGuide:                  {"localdb/main.go", "credit/main.go", "infra/main.go"},
+		lockGuide:                  {"localdb/main.go", "infra/main.go"},
 		root + "/docs/election.md": {"sweeper/main.go"},
 	} {
 		for _, path := range paths {
 			files[path] = readme.Block(t, page, "file: "+path)
 		}
 	}
+
+	files["anylock/main.go"] = strings.Replace(files["credit/main.go"], `"customer/"+`, "", 1)
 
 	// The deployment guide describes these edits in its text.
 	_, settings, _ := strings.Cut(files["jobs/jobs.go"], "var Refill = ")

@@ -34,7 +34,7 @@ func sourceFile(code string) string {
 	const sdk, module = "github.com/aws/aws-sdk-go-v2", "github.com/solotick/solotick"
 	lines := []string{"package example"}
 	for _, path := range []string{
-		"context", "database/sql", "errors", "fmt", "slices", "strings", "time", sdk + "/aws", sdk + "/service/dynamodb", sdk + "/service/dynamodb/types",
+		"context", "database/sql", "errors", "fmt", "os", "slices", "strings", "time", sdk + "/aws", sdk + "/service/dynamodb", sdk + "/service/dynamodb/types",
 		module, module + "/lockkit", module + "/lockkit/fence", module + "/lockkit/singleton", module + "/lockkit/singleton/job",
 	} {
 		if strings.Contains(code, filepath.Base(path)+".") {
