@@ -23,42 +23,18 @@ func newCheck(t *target) *cobra.Command {
 		Use:   "check [JOB...]",
 		Short: "verify a deployment in your AWS account",
 		Long: `Verifies a deployed stack with real AWS requests. It takes a few minutes, costs
-less than a cent and does not change job state. It deletes its temporary
-resources when it finishes. If it crashes, the next check deletes them.
+less than a cent and does not change job state.
 
 Each result is "held" (passed), "broken" (failed) or "not tried" (skipped). The
 exit code is 1 if a check fails. It is 2 if no check could run, or if throttling
 or another transient error prevented a check.
 
-The command first lists the permissions that it uses. If a permission is
-missing, only the checks that need it are skipped. --policy prints the
-permissions as an IAM policy. With about four jobs or more, that policy exceeds
-IAM's size limit, so add --split. If your own KMS key encrypts the table or the
-functions' variables, also allow kms:Decrypt on that key.
+--canary tests the installation instead, in about ten minutes. It deploys a
+temporary stack, so it needs credentials that can create IAM roles.
 
-  - A function is invoked only if it matches the stack and has completed a tick.
-    A wrapped function on a provided.* runtime is never invoked.
-  - Role checks use the IAM policy simulator, which ignores resource policies.
-    If a service control policy denies an action, the check is not tried.
-  - The check named two-tables verifies that a role limited to one lock can
-    write to a second table in a transaction. It is not tried if your role can
-    access other locks. To run it, use the policy that --policy prints.
-  - The names of temporary resources start with solotick-check.
+--test-alert sends an alert for each JOB, which pages like a real alert.
 
-With --canary, the command tests the installation instead, in about ten minutes.
-After confirmation, it deploys a temporary stack of sample functions, and checks
-the layer, triggers, continuations, takeover and alerts.
-It touches none of your functions, and sends nothing to the alert topic. It
-needs credentials that can create IAM roles. Each result is "passed", "failed"
-or "not tried", with a remedy. The --json output then has no account IDs, ARNs
-or error messages, so you can paste it into a bug report. If you kill the
-command, the next canary deletes the sample functions.
-
-With --test-alert, the command runs no checks. The observer instead sends a test
-alert for each JOB. The alert goes to the SNS topic, and to the event bus with
-the function's tag. Without a JOB, the observer sends one alert without a tag.
-The alert pages like a real one, and is resolved 5 to 15 minutes later. This
-needs lambda:InvokeFunction on the observer.`,
+See docs/limits.md#check.`,
 		Example: `  solotick --stack shop check
   solotick --stack shop check --json >report.json
   solotick --stack shop check --policy --split

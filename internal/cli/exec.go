@@ -26,8 +26,7 @@ func newExec(t *target) *cobra.Command {
 		Short: "run a command under a job's lock",
 		Long: `Runs a command on one machine at a time and returns its exit code. The command
 is skipped if the job is already running or is paused. "--tick now" uses the
-current minute as the tick. With --table, no history is recorded. A script
-without a #! line runs in sh.
+current minute as the tick.
 
 The command receives these environment variables:
 
@@ -35,28 +34,12 @@ The command receives these environment variables:
     SOLOTICK_TOKEN  the fencing token, a number that increases with each run
     SOLOTICK_TICK   the tick, if you pass --tick
     SOLOTICK_SINCE  the last completed tick (if any), if you pass --tick
-    SOLOTICK_RUN    the URL of a fenced DynamoDB endpoint
-
-The fenced endpoint accepts writes only while the run holds the lock. A
-transaction sent to $SOLOTICK_RUN/commit also completes the tick, so the
-transaction is applied exactly once. "--fence dynamodb" points all of the
-command's DynamoDB clients at this endpoint.
-
-Some writes cannot be fenced, such as writes that set ReturnValues. Such a write
-fails, and the error names the unsupported feature. To allow these writes
-without fencing, add that name to the flag: "--fence dynamodb,ReturnValues".
+    SOLOTICK_RUN    the fenced DynamoDB endpoint (docs/languages.md#run-api)
 
 Ctrl-C and SIGTERM stop the run. If the run loses its lease, the command is
-killed immediately (exit code 137). Outside a terminal, solotick also kills the
-command's child processes when the command exits. They are killed if solotick is
-killed, too. A child that calls setsid is not killed.
+killed immediately (exit code 137).
 
-After a crash, the next run waits for one lease duration and takes over.
-However, the crashed run still appears alive for half a lease duration after its
-last heartbeat. A run for a different tick that starts in that time is skipped.
-
-If an earlier tick left a checkpoint, the command runs twice, first for that
-tick. The second run gets only the standard input that the first did not read.`,
+See docs/limits.md#exec.`,
 		Example: `  solotick --table locks exec backup -- ./backup.sh /srv
   # In a crontab shared by several machines:
   */30 * * * * solotick --table locks exec backup --tick now -- /srv/backup.sh

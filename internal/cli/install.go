@@ -37,10 +37,8 @@ func newInstall(t *target) *cobra.Command {
 and prints the settings to add to each function. Its CloudFormation stack is
 named solotick.
 
-The installation includes the lock policy, an IAM policy that gives your
-functions access to the lock table. Before deploying, the command tests that
-policy from a temporary Lambda function. It also tests the key of --kms-key and
-a new --topic, which receives two test messages.
+It first tests the lock policy, your KMS key and a new --topic. The topic
+receives two test messages.
 
 Run the command again to upgrade, or to resume after an interruption. If you
 omit a flag, the installed setting is kept. To remove a setting, pass an empty

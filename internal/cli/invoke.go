@@ -26,34 +26,20 @@ import (
 
 const aboutInvoke = `solotick invoke runs a job's function once in a local Lambda emulator. It uses
 an in-memory DynamoDB unless DYNAMODB_ENDPOINT is set. The function's log goes
-to standard error, and its response goes to standard output. If the job sets
-FinishWithin, solotick keeps invoking it to finish the tick and prints each
-response.
+to standard error, and its response goes to standard output.
 
-Specify the job by name, or by package, such as ./x or example.com/x.
 ` + aboutRepository + `
 
 EVENT is JSON, a file path, or the name of a sample event in ./events/testdata.
-The default is the event for the job's most recent tick. In a sample event,
-solotick replaces the time with the most recent tick.
+Sample events and the default event have the job's most recent tick.
 
-With --from and --to, solotick runs every tick in a past or future date range,
-in order. It stops at the first tick that does not complete.
-
---crash runs the tick repeatedly and kills the process after a different table
-write each time. It then lets the job recover. The exit code is 1 if the
-DynamoDB tables differ from a run without a crash. Other effects, such as email,
-are repeated and not compared. If a job writes to no table, --crash runs it
-twice, and asks before it kills the job after each of its first two checkpoints.
-The exit code is then 1 if the tick does not complete.
-
---debug delays the handler until a debugger attaches to the process.
-
-To use your own lock table or event bus, set SOLOTICK_LOCK_*, SOLOTICK_EVENT_BUS
-or AWS_ENDPOINT_URL_EVENTBRIDGE with --env. --from and --crash ignore them.
+--crash kills the job repeatedly, and exits with 1 if the job does not recover.
+Each trial repeats the job's real effects, such as email.
 
 --stack invokes the deployed function instead and prints the last 4 KB of its
-log. This command ignores SOLOTICK_STACK.`
+log. This command ignores SOLOTICK_STACK.
+
+See docs/local.md and docs/testing.md.`
 
 // invokeFlags are the flags of the invoke command that up does not have.
 type invokeFlags struct {

@@ -28,12 +28,12 @@ func newPause(t *target) *cobra.Command {
 
 Go jobs, named jobs and long jobs catch up after the pause, up to their CatchUp
 limit. A plain adopted function (without finishWithin or solotick.Start) misses
-each paused tick. Each of those ticks counts as a Lambda error, unless the
-function's overlap policy skips ticks. Lambda retries the error, so a tick from
-the last minutes of a pause can still run.
+each paused tick, but Lambda can retry a recent tick after the pause.
 
 With --table, you can pause a job before its first run. Only jobs and exec obey
-a pause. Other users of a lock, such as RunAsLeader, ignore it.`,
+a pause.
+
+See docs/operations.md#pause-or-stop-a-job.`,
 		Example: "  solotick pause nightly-report --reason 'moving the table' --for 2h",
 		Args:    jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -40,29 +40,10 @@ position from which an unfinished tick resumes. Use this command if a bad item
 or an outdated cursor makes every run fail, or if you rename a job. To see the
 current values, run "solotick status JOB".
 
-If the job is in a loop over items, --set-cursor takes an item's key, and the
-loop continues after that item. If the list has page tokens, the loop stays on
-its page and skips only that item. For other jobs, the cursor is stored as you
-give it. solotick does not record the items or rows that a new cursor skips.
-To reopen a loop that has already finished, pass the cursor as JSON, such as
-{"after_item":"KEY"} for a loop over items.
+solotick does not record the items or rows that --set-cursor skips. You cannot
+undo --close.
 
---close removes ticks from the job's unfinished work without running them, for
-example after a bypass, or if the handler reads the clock. Select them with
---tick TIME or --tick FIRST..LAST. It also ends a failing or overdue state that
-only those ticks cause. A later failure of a closed tick is listed again.
-
-If the job catches up, you cannot close a tick that is newer than the last
-completed tick, because the next run would still process it. First abandon the
-tick with --skip, which records a gap. Then close the tick to remove that gap
-from the list.
-
-Without --tick, --close ends the incident of a trigger that is off, deleted or
-bypasses the lock. The job is monitored again when its trigger returns.
-
-The command fails if a run holds the job's lock, except with --close, which does
-not edit the lock. It works even if the job is paused. The history records your
-name and the reason.`,
+See docs/operations.md#unblock-a-job and docs/limits.md#progress.`,
 		Example: `  solotick progress billing --set-cursor order-1043 --reason 'bad order'
   solotick progress billing --skip --reason 'source data is lost'
   solotick progress export --close --tick 02:00..05:00 --reason 'bypassed'

@@ -33,13 +33,8 @@ type repository struct {
 	region  string // overrides the profile's Region
 }
 
-const aboutRepository = `A job is a Go program that calls solotick.Start or solotick.Wrap, or a scheduled
-non-Go function in the --schema template. Outside a Go module, --schema defaults
-to template.yaml. solotick reads environment variables from .env and default
-flags from solotick.flags (one per line).
-
-Functions can access AWS only if you pass --profile. DynamoDB, EventBridge and
-Lambda are always emulated.`
+const aboutRepository = `Default flags come from the file solotick.flags, one per line. Functions can
+access AWS only if you pass --profile.`
 
 func (r *repository) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()

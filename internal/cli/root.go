@@ -26,6 +26,9 @@ Time flags accept 02:00, 'yesterday 02:00', '2h ago', 2026-12-17, RFC 3339, and
 any time that solotick prints. Times are in the job's time zone unless you
 append one, such as UTC. Durations look like 90s, '1h 30m' or 1d.
 
+The manual is in the directory docs of your clone. docs/limits.md has the
+commands' special cases.
+
 Exit codes:
 
     0    success, or Ctrl-C in the watch and up commands

@@ -20,15 +20,10 @@ func newUI(t *target) *cobra.Command {
 press Ctrl-C. It prints the address, which works only on this computer and
 contains a secret. With --json, it prints {"url": ADDRESS}.
 
-While a tab is visible, the list is read every 30 seconds, or less often if you
-have over 100 jobs. New jobs, removed jobs and changes to triggers appear in the
-list after up to ten more minutes.
-
 With --table and no names, the list has the same locks as "solotick status". The
 table is scanned for new locks every ten minutes.
 
-If your credentials expire, log in again. If they come from environment
-variables, restart the command instead.`,
+See docs/operations.md#web-ui.`,
 		Example:           "  solotick ui\n  solotick --stack solotick-prod ui",
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
