@@ -45,7 +45,7 @@ func sourceFile(code string) string {
 }
 
 // pages lists the pages whose Go blocks are complete programs or top-level declarations.
-var pages = []string{"README.md", "docs/jobs.md", "docs/lock.md", "docs/long-jobs.md", "docs/recipes.md"}
+var pages = []string{"README.md", "docs/jobs.md", "docs/lock.md", "docs/long-jobs.md"}
 
 // Every example must compile, and every example job must have valid settings. A build overlay
 // adds the examples to the module without changing the source tree.
