@@ -15,6 +15,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/check/permission"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -174,13 +175,21 @@ func firstConditionFailed(err error) bool {
 }
 
 // transact sends a transaction. If token is empty, the SDK generates a request token.
+// It retries a conflict, which a heartbeat can cause at any time.
 func (s *Stack) transact(ctx context.Context, token string, items ...types.TransactWriteItem) error {
-	in := &dynamodb.TransactWriteItemsInput{TransactItems: items}
-	if token != "" {
-		in.ClientRequestToken = &token
+	const maxAttempts = 10
+	for attempt := 1; ; attempt++ {
+		in := &dynamodb.TransactWriteItemsInput{TransactItems: items}
+		if token != "" {
+			in.ClientRequestToken = &token
+		}
+		_, err := s.AWS.DynamoDB.TransactWriteItems(ctx, in)
+
+		conflicted := lockkit.WhyCancelled(err, 0) == lockkit.CancelledByConflict
+		if !conflicted || attempt == maxAttempts || !wait.For(ctx, 100*time.Millisecond) {
+			return err
+		}
 	}
-	_, err := s.AWS.DynamoDB.TransactWriteItems(ctx, in)
-	return err
 }
 
 // addToItem returns an update that increments the scratch item and sets its TTL.

@@ -13,7 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/conditional"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/check/permission"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -158,9 +160,18 @@ func (s *Stack) createTable(ctx context.Context, name string) error {
 
 // deleteTable deletes a table, and waits until its name is free.
 func (s *Stack) deleteTable(ctx context.Context, name string) error {
-	if _, err := s.AWS.DynamoDB.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: &name}); err != nil {
+	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
+	defer cancel()
+
+	var err error
+	wait.Retry(ctx, time.Second, func() bool {
+		_, err = s.AWS.DynamoDB.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: &name})
+		return !awserr.HasCode(err, "ResourceInUseException") // the table is still being created
+	})
+	if err != nil {
 		return err
 	}
+
 	return dynamodb.NewTableNotExistsWaiter(s.AWS.DynamoDB, func(o *dynamodb.TableNotExistsWaiterOptions) {
 		o.MinDelay, o.MaxDelay = time.Second, 5*time.Second
 	}).Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, removalTimeout)

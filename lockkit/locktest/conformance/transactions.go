@@ -7,6 +7,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/lockkit"
 )
 
 func deleteOf(table string, key item) *dynamodb.DeleteItemInput {
@@ -38,13 +41,14 @@ func (b *checker) putNew(it item) types.TransactWriteItem {
 	}}
 }
 
+// transact sends a transaction. It retries a conflict, which a heartbeat can cause at any time.
 func (b *checker) transact(ctx context.Context, token string, actions ...types.TransactWriteItem) error {
-	in := &dynamodb.TransactWriteItemsInput{TransactItems: actions}
-	if token != "" {
-		in.ClientRequestToken = aws.String(token)
+	for {
+		_, err := b.client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: actions, ClientRequestToken: optional(token)})
+		if lockkit.WhyCancelled(err, 0) != lockkit.CancelledByConflict || !wait.For(ctx, pollInterval) {
+			return err
+		}
 	}
-	_, err := b.client.TransactWriteItems(ctx, in)
-	return err
 }
 
 // lock stores an item that resembles a held lock. It returns the key and the item.
