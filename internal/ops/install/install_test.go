@@ -275,6 +275,21 @@ func TestUninstallIsRejectedWhileInUse(t *testing.T) {
 	})
 }
 
+func TestUninstallPrintsHowToDeleteTable(t *testing.T) {
+	withFake(t, func(f *fake) {
+		f.check(f.install(f.Context(), Options{}))
+		var log strings.Builder
+		f.account.log = &log
+
+		f.check(f.uninstall())
+		for _, want := range []string{"--no-deletion-protection-enabled", "delete-table --table-name solotick --region eu-west-1"} {
+			if !strings.Contains(log.String(), want) {
+				f.Errorf("the output lacks %q:\n%s", want, &log)
+			}
+		}
+	})
+}
+
 func TestUninstallWithoutStackDeletesLeftovers(t *testing.T) {
 	withFake(t, func(f *fake) {
 		f.check(f.install(f.Context(), Options{VerifyOnly: true}))

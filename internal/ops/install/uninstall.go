@@ -88,6 +88,11 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 	if s.id == "" {
 		return fmt.Errorf("%w in %s", ErrNotInstalled, a)
 	}
+
+	a.logf("To also delete the lock table, with every job's progress and history, run this in account %s:", a.caller.AccountID)
+	a.logf("  aws dynamodb update-table --table-name %s --no-deletion-protection-enabled --region %s", installation.Name, a.region)
+	a.logf("  aws dynamodb wait table-exists --table-name %s --region %s", installation.Name, a.region)
+	a.logf("  aws dynamodb delete-table --table-name %s --region %s", installation.Name, a.region)
 	return nil
 }
 
