@@ -36,14 +36,9 @@ func readSource(t *testing.T, file string) []byte {
 
 // pip does not install a wheel over one of the same version, so users would keep the old client.
 func TestChangedClientHasNewVersion(t *testing.T) {
-	releases, err := os.ReadDir("testdata")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, manifest := range clientManifests {
 		version := clientVersion(t, readSource(t, manifest))
-		for _, entry := range releases {
-			release := entry.Name()
+		for _, release := range allReleases {
 			if len(output(t, library.dir, "git", "ls-tree", release, manifest)) == 0 {
 				continue // the release had no such package
 			}

@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -16,16 +15,13 @@ func TestReleasedConstructsCompile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	releases, err := os.ReadDir("testdata")
-	if err != nil || len(releases) == 0 {
-		t.Fatalf("no recorded releases: %v", err)
-	}
-	for _, release := range releases {
-		t.Run(release.Name(), func(t *testing.T) {
+
+	for _, release := range toBuild(allReleases) {
+		t.Run(release, func(t *testing.T) {
 			dir := t.TempDir()
 			archive := filepath.Join(dir, "infra.tar")
 			for _, args := range [][]string{
-				{"git", "-C", checkout, "archive", "-o", archive, release.Name() + ":infra"},
+				{"git", "-C", checkout, "archive", "-o", archive, release + ":infra"},
 				{"tar", "-xf", archive},
 				{"go", "mod", "edit", "-replace", root + "=" + checkout},
 				{"go", "build", "-mod=mod", "./cdk"},

@@ -28,12 +28,16 @@
 //
 // Other tests build releases from the Git history. They run the handlers and unit tests in the directory
 // python, which needs python3, and let a release finish the ticks that the current code has interrupted.
+// With -short, each of those tests builds only the oldest and the newest release that it covers. The
+// recordings of all releases are always checked.
 //
 // # Record a release
 //
 // This command writes testdata/v0.2.0 from the working tree:
 //
-//	go test -tags compat ./internal/repo/compat -record v0.2.0
+//	go test -tags compat ./internal/repo/compat -run TestCompatibleWithReleases -record v0.2.0
+//
+// Then append the release to allReleases.
 //
 // Delete a directory when its release is no longer supported. Recordings are Go source or
 // JSON, because compiled export data stays readable for only two Go releases.

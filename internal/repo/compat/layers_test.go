@@ -22,20 +22,11 @@ import (
 const loopCommitsRelease = "6b16a115"
 
 // markReleases store a mark after a finished loop.
-var markReleases = []string{"4822765c", "36a2b87e", "cdc0d416"}
+var markReleases = releasesFrom("4822765c")
 
 // layer is the wrapper and the Python client of one release.
 type layer struct {
 	name, wrapper, client string
-}
-
-// checkOut returns a directory with a release's source.
-func checkOut(t *testing.T, release string) string {
-	t.Helper()
-	dir := t.TempDir()
-	output(t, library.dir, "git", "archive", "-o", filepath.Join(dir, "release.tar"), release)
-	output(t, dir, "tar", "-xf", "release.tar")
-	return dir
 }
 
 func buildLayer(t *testing.T, name, source string) layer {
@@ -103,7 +94,7 @@ func TestLayersRunEachOthersPrograms(t *testing.T) {
 			}
 		})
 	}
-	for _, release := range markReleases {
+	for _, release := range toBuild(markReleases) {
 		t.Run(release, func(t *testing.T) { alternateWith(t, release, current) })
 	}
 }

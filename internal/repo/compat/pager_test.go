@@ -175,7 +175,7 @@ func (c story) play(s *simulation.Installation, upgrade bool, handover int) {
 `
 
 func TestObserversContinueEachOthersIncidents(t *testing.T) {
-	for _, release := range []string{"36a2b87e", "cdc0d416"} {
+	for _, release := range toBuild(releasesFrom("36a2b87e")) {
 		source := mixedObservers + mixedOutages + `const release = "` + release + `"`
 		t.Run(release, func(t *testing.T) { testWithRelease(t, release, source) })
 	}

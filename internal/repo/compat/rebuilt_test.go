@@ -25,7 +25,7 @@ import (
 )
 
 // installedReleases have the installation and long jobs. These tests need the Git history.
-var installedReleases = []string{"416e3cc4", "6b16a115", "4822765c", "36a2b87e", "cdc0d416"}
+var installedReleases = releasesFrom("416e3cc4")
 
 // rebuiltJob writes three pages in each of two partitions, one page per invocation.
 const rebuiltJob = `package main
@@ -97,7 +97,7 @@ func TestReleasedObserverContinuesRebuiltJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	output(t, library.dir, "go", "build", "-o", filepath.Join(dir, "job"), source)
-	for _, release := range installedReleases {
+	for _, release := range toBuild(installedReleases) {
 		t.Run(release, func(t *testing.T) { continueUnder(t, release, filepath.Join(dir, "job")) })
 	}
 }
@@ -105,9 +105,7 @@ func TestReleasedObserverContinuesRebuiltJob(t *testing.T) {
 // continueUnder runs one tick of the job's executable with a release's observer.
 func continueUnder(t *testing.T, release, job string) {
 	t.Helper()
-	dir := t.TempDir()
-	output(t, library.dir, "git", "archive", "-o", filepath.Join(dir, "release.tar"), release)
-	output(t, dir, "tar", "-xf", "release.tar")
+	dir := checkOut(t, release)
 	output(t, dir, "go", "build", "-o", "observer", "./cmd/observer")
 
 	s := &releasedStack{T: t, db: dynamotest.New(), account: accounttest.New(), job: make(chan []byte, 100), observer: make(chan []byte, 100), completed: make(chan struct{})}

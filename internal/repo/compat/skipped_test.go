@@ -63,9 +63,7 @@ func TestReleasesDoNotForceRetryOfSkippedItems(t *testing.T) {
 		inputs["library"], inputs["wrapper"] = append(inputs["library"], string(plain)), append(inputs["wrapper"], string(marked))
 	}
 	for _, release := range []string{"416e3cc4", "6b16a115"} { // later releases support the retry
-		dir := t.TempDir()
-		output(t, library.dir, "git", "archive", "-o", filepath.Join(dir, "release.tar"), release)
-		output(t, dir, "tar", "-xf", "release.tar")
+		dir := checkOut(t, release)
 		if err := os.WriteFile(filepath.Join(dir, "cmd", "receiver.go"), []byte(receiver), 0o600); err != nil {
 			t.Fatal(err)
 		}
