@@ -20,6 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest, macos-latest]
+        go: ["1.26", stable] # the minimum version and the newest
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
@@ -28,7 +29,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: ${{ matrix.go }}
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - run: make test
