@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/repo/awsenv"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -25,6 +26,7 @@ var monthly = job.Spec{
 // TestMain runs the monthly job if the test binary is started as a Lambda function.
 func TestMain(m *testing.M) {
 	if os.Getenv("AWS_LAMBDA_RUNTIME_API") == "" {
+		awsenv.ClearLocal()
 		os.Exit(m.Run())
 	}
 	solotick.Start(monthly, func(context.Context, *solotick.Run) error { return nil })

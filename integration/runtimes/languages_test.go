@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/awsenv"
 	"github.com/solotick/solotick/internal/repo/wrappertest"
 )
 
@@ -48,6 +49,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == wrapArgument {
 		serveWrapped()
 	}
+	awsenv.ClearLocal()
 	os.Exit(run(m))
 }
 
