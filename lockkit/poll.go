@@ -8,7 +8,7 @@ import (
 )
 
 // maxPollInterval is the maximum interval between polls. The last wait before a takeover can be up
-// to 50% longer, because awaitHolder skips a poll that would come just before the takeover.
+// to 50% longer, because Acquire skips a poll that would come just before the takeover.
 const maxPollInterval = 10 * time.Second
 
 // polling schedules the polls of one Acquire call. It is not safe for concurrent use.
@@ -196,6 +196,9 @@ func (p *polling) insertPoll(now, waited time.Duration) time.Duration {
 	p.inserted = now + pause
 	return p.inserted
 }
+
+// discardInserted forgets an inserted poll that failed, and therefore says nothing about renewals.
+func (p *polling) discardInserted() { p.inserted = 0 }
 
 // afterStamp returns a time just after the renewal predicted by the holder's timestamp. If the
 // last poll did not see the predicted renewal, it schedules one quick extra poll to

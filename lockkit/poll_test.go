@@ -1,10 +1,13 @@
 package lockkit_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/locktest"
 )
 
 // waitForRelease returns the wait and the reads of a process whose lock is held for the given time.
@@ -76,5 +79,58 @@ func TestAdaptivePollingKeepsTakeoverTime(t *testing.T) {
 		if got < lease || got > usual {
 			t.Errorf("after %d renewals: took over after %s, want between %s and %s", renewals, got, lease, usual)
 		}
+	}
+}
+
+// The deadline comes before the first planned poll, so only an extra poll can see the release.
+func TestAdaptivePollingContinuesAfterThrottledPolls(t *testing.T) {
+	inWorld(t, func(w *world) {
+		holder := w.acquire(w.process())
+		time.AfterFunc(300*time.Millisecond, func() { w.release(holder) })
+		w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultThrottle, Count: 12})
+
+		sightings := 0
+		countSightings := lockkit.OnHeld(func(context.Context, lockkit.Sighting) bool {
+			sightings++
+			return false
+		})
+		ctx, cancel := context.WithTimeout(w.t.Context(), 3*time.Second)
+		defer cancel()
+		l, err := w.process(lockkit.WithAdaptivePolling()).Acquire(ctx, name, lease, countSightings)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		w.release(l)
+
+		if sightings != 1 {
+			t.Errorf("got %d sightings, want 1, because a failed poll sees no holder", sightings)
+		}
+	})
+}
+
+func TestAdaptivePollingReportsFailedReads(t *testing.T) {
+	for _, c := range []struct {
+		code             string
+		deadline, within time.Duration
+	}{
+		{code: "ThrottlingException", deadline: time.Hour, within: lease/3 + time.Second},
+		{code: "ThrottlingException", deadline: 3 * time.Second, within: 3 * time.Second},
+		{code: "AccessDeniedException", deadline: time.Hour, within: 30 * time.Millisecond},
+	} {
+		inWorld(t, func(w *world) {
+			defer w.release(w.acquire(w.process()))
+			w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultError, Code: c.code, Count: -1})
+			ctx, cancel := context.WithTimeout(w.t.Context(), c.deadline)
+			defer cancel()
+
+			began := time.Now()
+			_, err := w.process(lockkit.WithAdaptivePolling()).Acquire(ctx, name, lease)
+			if !awserr.HasCode(err, c.code) {
+				t.Errorf("%+v: got %v", c, err)
+			}
+			if waited := time.Since(began); waited > c.within {
+				t.Errorf("%+v: waited %s", c, waited)
+			}
+		})
 	}
 }
