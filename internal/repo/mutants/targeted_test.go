@@ -13,6 +13,10 @@ const (
 // alert. Each is keyed by the test that must detect it.
 func targetedMutants() map[target]mutant {
 	return map[target]mutant{
+		{"lockkit", "TestLateAcquireDoesNotReviveConditionCheck"}: one("ConditionCheck accepts a higher token",
+			"lease.go", "aws.String(ifHolder)", `aws.String(ifOwner + " AND #lkf >= :lkf")`),
+		{"lockkit", "TestSlowTokenAboveDoesNotRepeatToken"}: one("TokenAbove overwrites a higher token",
+			"expression.go", `") AND #lkf < :lkg"`, `") AND attribute_exists(#lkf)"`),
 		{observerDir, "TestRepeatedDeliveryDoesNotCloseOpenTick"}: one("a repeated delivery closes an open tick",
 			"singleton/internal/plan/claim.go", "			c.requireClosable(add)\n", ""),
 		{singletonDir, "TestTickOrderNoticesWaiterThatJoinsDuringAcquire"}: one("an acquire accepts any waiting list",
