@@ -45,8 +45,9 @@ const noProcess = -1
 // behavior: items, requests, responses and lease states. Times are relative to the start of
 // the simulation.
 type ledger struct {
-	bounded    bool // holders use Until, so a takeover may happen before the lease expires
-	violations []violation
+	trustsClocks bool // a takeover may come less than a lease after the version was stored
+	mayOverlap   bool // the trusted clocks are wrong, so a live holder may be replaced
+	violations   []violation
 
 	item       lockState
 	changed    time.Duration         // when owner or version last changed
@@ -161,7 +162,7 @@ func (l *ledger) renewed(w lockWrite) {
 // previous holder's whole lease, allowing for clock drift.
 func (l *ledger) tookOver(w lockWrite) {
 	least := time.Duration(float64(w.before.lease) / 1.0201)
-	if age := w.at - l.changed; age < least && !l.bounded && !l.ownerships[w.before.owner].reacquired {
+	if age := w.at - l.changed; age < least && !l.trustsClocks && !l.ownerships[w.before.owner].reacquired {
 		l.violate(noEarlyTakeover, "process %d took over %s after the version was written, of a lease of %s", w.process, age, w.before.lease)
 	}
 }
@@ -239,6 +240,9 @@ type claimant struct {
 
 // checkSingleHolder checks that at most one process considers itself the holder.
 func (l *ledger) checkSingleHolder(at time.Duration, all []claimant) {
+	if l.mayOverlap {
+		return
+	}
 	for i, b := range all {
 		for _, other := range all[:i] {
 			l.violate(oneHolder, "processes %d and %d both believe at %s that they hold the lock", other.process, b.process, at)

@@ -41,11 +41,17 @@ const (
 	// In the backward variant, wall clocks are set back. Machines are never suspended, because a
 	// holder needs its wall clock to detect a suspension.
 	backward
-	bounded // holders use Until, and clock skew is bounded
+	bounded  // holders use Until, and clock skew is bounded
+	expiring // most processes use WithClockExpiry, and clock skew is bounded
+	// In the overconfident variant, processes use WithClockExpiry although their clocks differ by
+	// minutes. Holders can overlap, but stale writes must still be rejected.
+	overconfident
 )
 
+func (f variant) usesClockExpiry() bool { return f == expiring || f == overconfident }
+
 func (f variant) String() string {
-	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "bounded"}[f]
+	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "bounded", "expiring", "overconfident"}[f]
 }
 
 // initialItem selects whether the lock item is missing, free or held when the simulation starts.
@@ -65,6 +71,7 @@ type procPlan struct {
 	Delay     int           // takeover delay, in twentieths of the plan's lease
 	Interval  int           // fixed poll interval, in the same unit; 0 for the default
 	Adaptive  bool          // uses WithAdaptivePolling
+	Expiry    bool          // uses WithClockExpiry
 	Out, Back time.Duration // network latency of requests and responses
 	Start     int
 	Rounds    []simRound
@@ -196,7 +203,7 @@ func drawPlan(t *rapid.T) simPlan {
 	p := simPlan{
 		Lease:           rapid.SampledFrom([]time.Duration{2 * time.Second, time.Second, 5 * time.Second, 20 * time.Second}).Draw(t, "lease"),
 		Span:            rapid.IntRange(60, 240).Draw(t, "span"),
-		Variant:         rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded}).Draw(t, "variant"),
+		Variant:         rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded, expiring, overconfident}).Draw(t, "variant"),
 		TransactionTime: rapid.SampledFrom([]time.Duration{0, 40 * time.Millisecond, 10 * time.Millisecond, 2 * time.Millisecond}).Draw(t, "busy"),
 		Item:            rapid.SampledFrom([]initialItem{itemMissing, itemFree, itemHeldByDeadProcess}).Draw(t, "item"),
 	}
@@ -215,7 +222,7 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 		return time.Duration(rapid.IntRange(0, most).Draw(t, name)) * time.Millisecond
 	}
 	maxOffset := 5 * 60_000
-	if p.Variant == deleting || p.Variant == bounded {
+	if p.Variant == deleting || p.Variant == bounded || p.Variant == expiring {
 		maxOffset = 1000
 	}
 	c := procPlan{
@@ -232,6 +239,9 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 		c.Delay, c.Interval = rapid.IntRange(0, 5).Draw(t, "delay"), rapid.IntRange(0, 10).Draw(t, "interval")
 	}
 	c.Adaptive = rapid.IntRange(0, 3).Draw(t, "adaptive") == 3
+	if p.Variant.usesClockExpiry() {
+		c.Expiry = rapid.IntRange(0, 3).Draw(t, "expiry") < 3
+	}
 	return c
 }
 

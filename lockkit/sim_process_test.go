@@ -82,6 +82,9 @@ func (w *simWorld) newProcess(slot int, cfg procPlan) *simProcess {
 	if cfg.Adaptive {
 		options = append(options, lockkit.WithAdaptivePolling())
 	}
+	if cfg.Expiry {
+		options = append(options, lockkit.WithClockExpiry(w.skew))
+	}
 	if w.plan.Variant == bounded {
 		options = append(options, lockkit.WithMaxClockSkew(w.skew))
 	}

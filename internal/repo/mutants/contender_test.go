@@ -37,6 +37,7 @@ func contenderMutants() []mutant {
 			{"expression.go", "	{\"#lkr\", AttrRun},\n", "	{\"#lkr\", AttrRun},\n	{\"#note\", \"note\"},\n"},
 			{"expression.go", "		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n", "		{\"#note\", k.verb == VerbAcquire, false},\n		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n"},
 		}},
+		one("clock expiry ignores the skew", "acquire_request.go", "a.t.cfg.expirySkew", "0"),
 		one("fast wall clock causes an early takeover", "observation.go", "now.Mono+time.Millisecond, c.skew)", "now.Mono-c.skew, 0)"),
 	}
 }
