@@ -264,3 +264,22 @@ func TestInvalidLockItemBlocksRun(t *testing.T) {
 		}
 	})
 }
+
+func TestJobUsesClockExpiryOnlyIfItsTableDoes(t *testing.T) {
+	for wantWait, opts := range map[time.Duration][]lockkit.Option{spec.Lease: nil, 0: {lockkit.WithClockExpiry(5 * time.Second)}} {
+		inWorld(t, func(w *world) {
+			w.crash("dead", spec, w.scheduled(0))
+			time.Sleep(10 * time.Minute)
+
+			began := time.Now()
+			res, err := w.invoke(w.process("retry", opts...), spec, w.scheduled(0), sleepsFor(0))
+			w.want(res, err, singleton.Completed)
+			if waited := time.Since(began); waited != wantWait {
+				t.Errorf("waited %s, want %s", waited, wantWait)
+			}
+			if res.Takeover == nil {
+				t.Error("the result reports no takeover")
+			}
+		})
+	}
+}
