@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"os/signal"
 	"syscall"
@@ -27,35 +28,38 @@ func exampleTable(ctx context.Context) *dynamodb.Client {
 	return client
 }
 
-// Lock one customer, and write the customer's data under that lock.
+// Lock one customer, and then read and write the customer's data under that lock.
 func Example() {
 	ctx := context.Background()
 	client := locktest.New().Client() // an in-memory DynamoDB; use your own client and table
 	if err := locktest.CreateTable(ctx, client, "shop", "pk", "sk"); err != nil {
 		panic(err)
 	}
-	locks, err := lockkit.New(client, "shop", lockkit.WithAdaptivePolling())
+	locks, err := lockkit.New(client, "shop", lockkit.WithAdaptivePolling(), lockkit.WithClockExpiry(5*time.Second))
 	if err != nil {
 		panic(err)
 	}
 
-	// Taking over from a crashed holder takes a whole lease, so wait longer than that.
-	waiting, cancel := context.WithTimeout(ctx, 15*time.Second)
-	defer cancel()
-	lease, err := locks.Acquire(waiting, "customer/ada", 10*time.Second)
+	lease, err := locks.Acquire(ctx, "customer/ada", 10*time.Second)
 	if err != nil {
 		panic(err)
 	}
 	defer lease.Release(ctx)
 
+	// Only a consistent read after Acquire is sure to include the previous holder's write.
+	profile := map[string]types.AttributeValue{
+		"pk": &types.AttributeValueMemberS{Value: "CUSTOMER#ada"},
+		"sk": &types.AttributeValueMemberS{Value: "PROFILE"},
+	}
+	stored, err := client.GetItem(ctx, &dynamodb.GetItemInput{TableName: aws.String("shop"), Key: profile, ConsistentRead: aws.Bool(true)})
+	if err != nil {
+		panic(err)
+	}
+	maps.Copy(profile, stored.Item)
+	profile["plan"] = &types.AttributeValueMemberS{Value: "premium"}
+
 	// DynamoDB rejects the write if another process has taken over.
-	err = lease.Write(ctx, types.TransactWriteItem{Put: &types.Put{
-		TableName: aws.String("shop"),
-		Item: map[string]types.AttributeValue{
-			"pk": &types.AttributeValueMemberS{Value: "CUSTOMER#ada"},
-			"sk": &types.AttributeValueMemberS{Value: "PROFILE"},
-		},
-	}})
+	err = lease.Write(ctx, types.TransactWriteItem{Put: &types.Put{TableName: aws.String("shop"), Item: profile}})
 	fmt.Println("written:", err == nil)
 	// Output: written: true
 }

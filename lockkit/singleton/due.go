@@ -17,7 +17,8 @@ import (
 //
 // If the timer follows a time zone, as cron does, pass 0. With 24 hours, two daily firings can
 // get the same tick when the clocks go forward, and Do skips the second as a duplicate. Pass the
-// timer's interval only if that interval never changes, as with a [time.Ticker].
+// timer's interval only if that interval never changes, as with a [time.Ticker]. A timer that fires
+// more than once a minute must pass its interval, or Do runs only one firing per minute.
 //
 // If your scheduler provides the scheduled time, put it in an [events.Tick] instead.
 func Due(fired time.Time, every time.Duration) events.Tick {
