@@ -3,8 +3,8 @@
 // that lets a data store reject writes from earlier holders. A contender is a process that is
 // trying to acquire the lock. If the holder stops renewing, a contender takes over.
 //
-// LockTable and Lease are safe for concurrent use. The guides docs/lock.md and docs/election.md
-// have complete programs.
+// LockTable and Lease are safe for concurrent use. The guides are docs/lock.md, docs/fencing.md and
+// docs/election.md.
 //
 // # Everyday API
 //

@@ -20,6 +20,9 @@ import (
 // Each renewal and the release cost one UpdateItem. The writes of a lease never overlap. A
 // lease uses a goroutine only during a renewal.
 //
+// A heartbeat retries conflicts with transactions about every 15 ms, for up to five seconds. A
+// failed heartbeat is retried after 100 ms, and the pause doubles up to a sixth of the lease.
+//
 // # Timing
 //
 // The holder starts timing the lease just before it sends a write. A contender starts timing

@@ -1,7 +1,7 @@
 // Package bench measures solotick against its performance goals. `make bench` prints each
 // goal with its result. `make bench-short` takes few samples and evaluates no goal.
 //
-// docs/cost.md, docs/lock.md and docs/long-jobs.md publish results. The goals are:
+// docs/cost.md publishes the results. The goals are:
 //
 //   - The layer adds at most 2 ms to a warm invocation, apart from the lock's requests.
 //   - 100 contenders take at most 1.5 times as long as callers that retry every second.

@@ -76,6 +76,22 @@ func callerWaits(t *testing.T, seed uint64, lease time.Duration, callers int, ga
 	return waits
 }
 
+// TestShortWaitReads counts the reads of a process whose lock is released after one second.
+func TestShortWaitReads(t *testing.T) {
+	reads := func(opts ...lockkit.Option) int {
+		waiter := &process{}
+		withLatency(t, conflicts.RoundTrip/2, conflicts.RoundTrip*3/2, func(w *world) {
+			holder := w.acquire(w.locks(&process{}), lockName, 30*time.Second)
+			time.AfterFunc(time.Second, func() { w.release(holder) })
+			w.release(w.acquire(w.locks(waiter, opts...), lockName, 30*time.Second))
+		})
+		return waiter.since(time.Time{}).reads
+	}
+
+	result := fmt.Sprintf("%d (default: %d)", reads(lockkit.WithAdaptivePolling()), reads())
+	report(t, row{goalPolling, "reads for a hold of one second, WithAdaptivePolling", "", result, control})
+}
+
 // TestFollowerReads counts the reads of a process that waits for an hour.
 func TestFollowerReads(t *testing.T) {
 	for _, lease := range transactionLeases {
