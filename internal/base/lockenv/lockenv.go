@@ -33,7 +33,7 @@ type Settings struct {
 func Read(getenv func(string) string) (Settings, error) {
 	var problems []error
 	if getenv(Table) == "" {
-		problems = append(problems, errors.New(Table+" is not set: must be the name or ARN of the lock table; in the CDK, pass LockTable.Environment to the function"))
+		problems = append(problems, missingTable(getenv))
 	}
 	for _, name := range []string{PartitionKey, SortKey, TTLAttribute} {
 		if value := getenv(name); value != "" && !IsAttribute(value) {
@@ -55,6 +55,17 @@ func Read(getenv func(string) string) (Settings, error) {
 		s.SortKey = ""
 	}
 	return s, nil
+}
+
+// missingTable returns the error for an empty [Table]. A job that uses the installation must not set
+// that variable, because it also selects the table of the job's own lock.
+func missingTable(getenv func(string) string) error {
+	isJob := getenv("SOLOTICK_SPEC") != "" || getenv("AWS_LAMBDA_EXEC_WRAPPER") == "/opt/solotick"
+	if isJob {
+		return errors.New(Table + " is not set, and setting it would move this job's own lock, so completed ticks could run again and alerts would stop: " +
+			"put the table's name in a variable of your own, and call lockkit.New with WithAdaptivePolling and WithTTL")
+	}
+	return errors.New(Table + " is not set: must be the name or ARN of the lock table; in the CDK, pass LockTable.Environment to the function")
 }
 
 // IsAttribute reports whether [Read] accepts value as the name of an attribute.

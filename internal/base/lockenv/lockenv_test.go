@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/describe"
 )
 
 func TestRead(t *testing.T) {
@@ -58,5 +60,37 @@ func TestReadListsEveryProblem(t *testing.T) {
 		if !strings.Contains(err.Error(), name+" "+strconv.Quote(value)) {
 			t.Errorf("the error lacks %s and its value: %v", name, err)
 		}
+	}
+}
+
+func TestMissingTableAdviceKeepsJobLock(t *testing.T) {
+	for name, test := range map[string]struct {
+		env   map[string]string
+		isJob bool
+	}{
+		"Wrap":            {map[string]string{describe.Spec: "{}"}, true},
+		"Start":           {map[string]string{describe.Spec: `{"name": "refill"}`}, true},
+		"wrapper":         {map[string]string{describe.WrapperVariable: describe.WrapperPath}, true},
+		"another wrapper": {map[string]string{describe.WrapperVariable: "/opt/otel-handler"}, false},
+		"no job":          {nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := Read(func(name string) string { return test.env[name] })
+			if err == nil {
+				t.Fatal("got no error")
+			}
+
+			for advice, want := range map[string]bool{
+				Table + " is not set":   true,
+				"LockTable.Environment": !test.isJob,
+				"lockkit.New":           test.isJob,
+				"WithAdaptivePolling":   test.isJob,
+				"WithTTL":               test.isJob,
+			} {
+				if got := strings.Contains(err.Error(), advice); got != want {
+					t.Errorf("contains %q: got %t, want %t: %v", advice, got, want, err)
+				}
+			}
+		})
 	}
 }

@@ -161,10 +161,11 @@ func (f *finder) selects(fn *Function) bool { return fn.Adopted || fn.Incomplete
 
 // inResult reports whether the search returns a function. It returns each adopted function, and each
 // partial function, because an unread alias may be a job. It returns any other selected function only
-// if it has a trigger or the query has Names.
+// if it has a trigger, if it is an unmonitored job with After, or if the query has Names.
 func (f *finder) inResult(fn *Function) bool {
 	scheduled := fn.Triggers != nil || fn.encrypted != nil
-	requested := f.selects(fn) && (scheduled || len(f.Names) > 0)
+	neverStarted := fn.unmonitored && fn.Config.Settings.After != ""
+	requested := f.selects(fn) && (scheduled || neverStarted || len(f.Names) > 0)
 	return fn.Adopted || fn.Partial || requested
 }
 

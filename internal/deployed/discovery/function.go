@@ -58,6 +58,7 @@ type Function struct {
 	Partial bool
 
 	problems        []Problem
+	unmonitored     bool     // the function is Managed, and [locksWithoutBus]
 	badSpec         string   // why SOLOTICK_SPEC is invalid
 	badVariables    []string // the names of the other invalid variables
 	after           dependency
@@ -143,7 +144,9 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 	}
 	var sources []trigger.Source
 	for _, t := range f.Triggers {
-		sources = append(sources, t.Source)
+		if !t.EscapesTick() { // listing such an input would let duplicates run
+			sources = append(sources, t.Source)
+		}
 	}
 	full := f.Config.SuggestInputs(sources...) // "" if there is nothing to suggest
 	fitted, err := trigger.FitInputs(full, f.environmentSize)
@@ -215,6 +218,7 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 	}
 	script := env.Variables[describe.WrapperVariable]
 	f.classify(script, env.Variables["SOLOTICK_LOCK_TABLE"])
+	f.unmonitored = f.Managed && locksWithoutBus(env.Variables)
 	f.checkWrapper(script)
 	f.checkLayers(script, len(layers))
 }

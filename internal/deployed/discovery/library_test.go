@@ -1,6 +1,8 @@
 package discovery_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/internal/deployed/discovery"
@@ -36,5 +38,48 @@ func TestFindRecognizesGoFunctions(t *testing.T) {
 				t.Errorf("got %+v", f)
 			}
 		})
+	}
+}
+
+func TestOwnLockTableWarnsWithoutEventBus(t *testing.T) {
+	const named, own, shared = `{"name": "report"}`, "SOLOTICK_LOCK_TABLE=locks", "SOLOTICK_LOCK_TABLE=solotick"
+	for name, test := range map[string]struct {
+		spec      string
+		variables []string
+		warns     bool
+	}{
+		"Wrap":                                {"{}", []string{own}, true},
+		"Start":                               {named, []string{own}, true},
+		"wrapper":                             {"", []string{own, "AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick"}, true},
+		"Start with the installation's table": {named, []string{shared}, true},
+		"Wrap with the installation's table":  {"{}", []string{shared}, false}, // it keeps its lock
+		"stack's job with overrides":          {`{"lease": "5s"}`, []string{own, "SOLOTICK_EVENT_BUS=jobs"}, false},
+		"plain lock":                          {"", []string{own}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := accounttest.New()
+			a.Go("report", test.spec, test.variables...)
+
+			problems := find(t, a, discovery.Query{Names: []string{"report"}, Candidates: true})[0].Problems()
+			warns := slices.ContainsFunc(problems, func(p discovery.Problem) bool {
+				return p.Warning && strings.Contains(p.Text, "SOLOTICK_LOCK_TABLE")
+			})
+			if warns != test.warns {
+				t.Errorf("got %+v, want a warning: %t", problems, test.warns)
+			}
+		})
+	}
+}
+
+func TestCandidatesIncludeUnmonitoredJobWithAfter(t *testing.T) {
+	a := accounttest.New()
+	a.Go("moved", `{"after": "export"}`, "SOLOTICK_LOCK_TABLE=locks")
+	a.Go("in-stack", `{"after": "export"}`, "SOLOTICK_LOCK_TABLE=locks", "SOLOTICK_EVENT_BUS=jobs")
+
+	if found := find(t, a, discovery.Query{Candidates: true}); len(found) != 1 || found[0].Name != "moved" {
+		t.Errorf("got the candidates %v, want only moved", found)
+	}
+	if found := find(t, a, discovery.Query{}); len(found) != 0 {
+		t.Errorf("got the jobs %v, want none", found)
 	}
 }

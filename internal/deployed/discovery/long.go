@@ -12,6 +12,10 @@ func (f *Function) continuationProblem(t Trigger) (string, bool) {
 	if err == nil {
 		return "", false
 	}
+	if t.EscapesTick() {
+		return f.escapedTick(t, "lacks the tick that finishWithin requires"), true
+	}
+
 	event, _ := f.Config.Predict(t.Source)
 	hasTick := event.Guarantee == trigger.OncePerTick
 	if hasTick { // the error has another cause

@@ -39,8 +39,11 @@ func (f *Function) lastProblem() *Problem { return &f.problems[len(f.problems)-1
 
 // Problems returns everything in the function's configuration and triggers that prevents or
 // weakens locking. A problem's text can quote the value of a solotick environment variable, so the
-// observer uses [AdoptedJob.Problem] instead. A managed function has no problems.
+// observer uses [AdoptedJob.Problem] instead. A managed function has at most a warning that it is not monitored.
 func (f *Function) Problems() []Problem {
+	if f.unmonitored {
+		return []Problem{{Code: "settings", Text: unmonitoredWarning, Warning: true}}
+	}
 	if f.Managed {
 		return nil
 	}
@@ -54,14 +57,18 @@ func (f *Function) Problems() []Problem {
 	return append(all, f.scheduleWarnings()...)
 }
 
-// triggerProblems returns the problems of one trigger, in this order: an input that a long job rejects or that takes
-// no lock, a lock name that is too long, an input whose tick is ignored, and a schedule that cannot be parsed.
+// triggerProblems returns the problems of one trigger, in this order: an input that a long job rejects, that takes
+// no lock or whose tick is escaped, a lock name that is too long, an input whose tick is ignored, and a schedule
+// that cannot be parsed.
 func (f *Function) triggerProblems(t Trigger) (problems []Problem) {
 	event, constantTime := f.Config.Predict(t.Source)
 	if text, found := f.continuationProblem(t); found {
 		problems = append(problems, Problem{Code: "input", Text: text, Warning: t.Disabled})
 	} else if event.Guarantee == trigger.Unlocked {
 		problems = append(problems, f.unlockedInput(t, constantTime))
+	} else if t.EscapesTick() { // the input takes a lock only because it is listed
+		text := f.escapedTick(t, "lets a duplicate delivery run again")
+		problems = append(problems, Problem{Code: "input", Text: text, Warning: true})
 	}
 	_, validName := f.checkedLock(event.Trigger)
 	alreadyReported := slices.Contains(f.badVariables, trigger.NameVariable)
@@ -103,6 +110,19 @@ func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 		risk = "has a constant time, so it runs only once"
 	}
 	text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
+	if t.EscapesTick() {
+		text = f.escapedTick(t, risk)
+	}
+
 	variablesUnreadable := slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code == "environment" })
 	return Problem{Code: "input", Text: text, Warning: variablesUnreadable || t.Disabled}
+}
+
+// escapedTick describes an input that [trigger.Source.EscapesTick], given its effect.
+func (f *Function) escapedTick(t Trigger, effect string) string {
+	text := fmt.Sprintf("the input of %s %s, because %s", t.Name(), effect, trigger.EscapedTickAdvice)
+	if f.Config.Lists([]byte(t.Input)) {
+		text += ", and remove it from " + trigger.InputsVariable
+	}
+	return text
 }

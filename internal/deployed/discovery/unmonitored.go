@@ -5,9 +5,21 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
+
+// unmonitoredWarning describes a managed function that [locksWithoutBus].
+const unmonitoredWarning = "the installation does not monitor it or alert on its failures, because it sets " + trigger.TableVariable +
+	", which moves the job's own lock; removing the variable moves the lock again, so completed ticks can run again"
+
+// locksWithoutBus reports whether a job's variables name a lock table, but no event bus. A stack that
+// monitors its jobs sets both, so the table may have been meant only for lockkit.NewFromEnv.
+func locksWithoutBus(variables map[string]string) bool {
+	isJob := variables[describe.Spec] != "" || variables[describe.WrapperVariable] == describe.WrapperPath
+	return isJob && variables[trigger.TableVariable] != "" && variables["SOLOTICK_EVENT_BUS"] == ""
+}
 
 // scheduleWarnings returns up to two warnings for each enabled trigger that takes a lock: the observer monitors
 // another trigger of that lock instead, or the trigger's flexible time window can deliver its ticks out of order.
