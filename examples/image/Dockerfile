@@ -8,8 +8,9 @@
 # configuration, because the observer cannot look inside an image.
 FROM python:3.13-slim
 RUN pip install --no-cache-dir awslambdaric
-COPY --from=layer . /opt/
-COPY app.py /var/task/
+# Lambda runs the files as another user, whom a strict umask would exclude.
+COPY --chmod=755 --from=layer . /opt/
+COPY --chmod=755 app.py /var/task/
 WORKDIR /var/task
 ENV PYTHONPATH=/opt/python
 # Without /opt/solotick in first place, the function runs without the lock.

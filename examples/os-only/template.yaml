@@ -1,6 +1,8 @@
 # To try the function locally, run this command in this directory:
 #
 #   solotick invoke Report --schema template.yaml --keep-event --command Report=./runtime.sh
+#
+# Before you deploy, run `chmod 755 bootstrap runtime.sh`, because Lambda runs them as another user.
 Transform: AWS::Serverless-2016-10-31
 Resources:
   Report:
