@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/change"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/plainlock"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -27,7 +28,7 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j catal
 		return change.Changed{}, err
 	}
 	if health.PlainLock(j, state) {
-		return change.Changed{}, operator.NotAJob(name)
+		return change.Changed{}, plainlock.NotAJob(name)
 	}
 
 	edit := t.newEdit(ctx, j, state, f)

@@ -10,6 +10,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/change"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/plainlock"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -37,7 +38,7 @@ invoked again until the next tick or until you run "solotick resume".`,
 						release := t.commandLine("release", state.Job, "--reason", "crashed")
 						remedy = fmt.Sprintf("%s appears to have crashed; to free the lock, run `%s`", holder, release)
 					}
-					return change.Changed{}, fmt.Errorf("%w: %s", operator.NotAJob(state.Job), remedy)
+					return change.Changed{}, fmt.Errorf("%w: %s", plainlock.NotAJob(state.Job), remedy)
 				}
 
 				if c := state.Chain; c != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/plainlock"
 	"github.com/solotick/solotick/internal/overdue"
 )
 
@@ -15,7 +16,7 @@ func (r *reading) listLocks(ctx context.Context, c *operator.Client) error {
 		return nil
 	}
 
-	locks, warning, err := c.ListLocks(ctx)
+	locks, warning, err := plainlock.List(ctx, c)
 	switch {
 	case err == nil:
 		r.jobs = locks

@@ -1,4 +1,6 @@
-package operator
+// Package plainlock lists the locks of a table, and keeps the commands for jobs from acting on a plain lock, which
+// no job has used.
+package plainlock
 
 import (
 	"context"
@@ -8,11 +10,12 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/operator"
 )
 
-// ListLocks scans the table of a client from [OpenTable], and describes each lock as a job of which only the name
+// List scans the table of a client from [operator.OpenTable], and describes each lock as a job of which only the name
 // is known. It returns a warning if the list is partial.
-func (c *Client) ListLocks(ctx context.Context) (locks []catalog.Job, warning string, _ error) {
+func List(ctx context.Context, c *operator.Client) (locks []catalog.Job, warning string, _ error) {
 	names, partial, err := c.Suggest.List(ctx)
 	if err != nil {
 		return nil, "", fmt.Errorf("cannot list the locks, so pass their names: %w", c.AWS.Explain(err, "dynamodb:Scan", c.TableLabel()))
@@ -41,8 +44,8 @@ func (c *Client) ListLocks(ctx context.Context) (locks []catalog.Job, warning st
 	return locks, warning, nil
 }
 
-// RejectPlainLock returns [NotAJob] for a plain lock. It reads only a table's lock, and ignores a failed read.
-func (c *Client) RejectPlainLock(ctx context.Context, j catalog.Job) error {
+// Reject returns [NotAJob] for a plain lock. It reads only a table's lock, and ignores a failed read.
+func Reject(ctx context.Context, c *operator.Client, j catalog.Job) error {
 	if j.Origin != catalog.Table {
 		return nil
 	}
