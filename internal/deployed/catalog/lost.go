@@ -20,16 +20,27 @@ type Lost struct {
 	Bypassed bool             `json:"bypassed,omitempty"`
 }
 
-// FromLost describes a lost job.
-func FromLost(l Lost) Job {
+// FromLost describes a lost job. Its language is known only if its function is one of the discovered functions.
+func FromLost(l Lost, functions []*discovery.Function) Job {
 	j, _ := FromEntry(l.Entry) // an invalid schedule only hides the due times
 	j.Function = discovery.FunctionName(l.Entry.Label)
-	j.Language = "unknown" // the entry does not record it, and "" means Go
+	j.Language = languageOf(j.Function, functions)
 	j.Lost = l.Reason
 	j.Bypassed = l.Bypassed
 	j.Disabled = true
 	j.Problem = ""
 	return j
+}
+
+// languageOf returns the language of the named function. It tries each version, because an alias can point to one
+// without solotick, whose configuration does not show that it uses Go.
+func languageOf(name string, functions []*discovery.Function) string {
+	for _, f := range functions {
+		if f.Name == name && language(f) != UnknownLanguage {
+			return language(f)
+		}
+	}
+	return UnknownLanguage
 }
 
 // Matches reports whether a name refers to the job: its label, its lock or its function.

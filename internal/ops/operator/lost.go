@@ -33,7 +33,7 @@ func reconcile(found []discovery.AdoptedJob, lost []catalog.Lost) ([]discovery.A
 
 // selectJobs returns the named jobs, or all jobs if there are no names. It also returns the index of the
 // first name that matches no job, or -1.
-func selectJobs(found []discovery.AdoptedJob, lost []catalog.Lost, names []string) (jobs []catalog.Job, unknown int) {
+func selectJobs(functions []*discovery.Function, found []discovery.AdoptedJob, lost []catalog.Lost, names []string) (jobs []catalog.Job, unknown int) {
 	matched := map[string]bool{}
 	selects := func(matches func(string) bool) bool {
 		selected := len(names) == 0
@@ -52,7 +52,7 @@ func selectJobs(found []discovery.AdoptedJob, lost []catalog.Lost, names []strin
 	}
 	for _, l := range lost {
 		if selects(l.Matches) {
-			jobs = append(jobs, withUniqueLabel(catalog.FromLost(l), jobs))
+			jobs = append(jobs, withUniqueLabel(catalog.FromLost(l, functions), jobs))
 		}
 	}
 	return jobs, slices.IndexFunc(names, func(name string) bool { return !matched[name] })

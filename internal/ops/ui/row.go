@@ -141,6 +141,10 @@ func rowOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time, tex
 		Name: j.Name(), Language: s.Language, Schedule: j.Spec.Schedule, TimeZone: j.Spec.TimeZone,
 		After: strings.Join(j.Upstream(), " and "), Next: webui.Millis(s.Next), Health: webui.HealthOf(level, report),
 	}
+	if row.Language == catalog.UnknownLanguage { // it would look like the health level
+		row.Language = ""
+	}
+
 	var disabled string
 	if s.Disabled && s.Paused == nil {
 		disabled = "schedule " + show.Disabled(report.Off)

@@ -22,7 +22,7 @@
  * @typedef {object} JobState a job with its lock
  * @property {string} name
  * @property {string} about
- * @property {string} [language] empty for Go
+ * @property {string} [language] empty for Go, or if it is unknown
  * @property {string} schedule
  * @property {string} [timeZone] of the schedule
  * @property {string} [trouble] why its schedule is inactive
