@@ -18,20 +18,8 @@ func newStatus(t *target) *cobra.Command {
 number of dead letters. Specify a single job to see full details.
 
 In a terminal, the table shows each job's health, with the worst jobs first.
-With --check, the exit code is 1 if a job is unhealthy:
-
-    blocked     cannot run until you correct its settings or lock item
-    overdue     has not completed a tick in time
-    failing     its latest run failed, or its tick makes no progress
-    disabled    its trigger was turned off
-    missed      a tick was never completed, and no later run covers it
-    incomplete  a completed tick skipped items, left work or ignored an error
-    unknown     none of its triggers takes the lock; or it has no completed
-                tick, and its history is unreadable; or, with --table, no lock
-                has this name
-
-The other values are retrying, stopped, paused, off (deployed without an enabled
-trigger) and healthy.
+With --check, the exit code is 1 if a job is blocked, overdue, failing,
+disabled, missed, incomplete or unknown. See docs/concepts.md#health.
 
 The state "silent" means that the holder has missed a heartbeat. The state
 "dead" means that the holder's lease has expired or the holder is known to have
