@@ -123,7 +123,7 @@ func (e Entry) earlierText(format func(time.Time) string) string {
 	if e.Earlier.Count == 0 {
 		return ""
 	}
-	return ". The lock also shows no completion of " + e.Earlier.spanWith(format) + ", which Lambda may still retry. " +
+	return ". The lock also shows no completion of " + e.Earlier.SpanWith(format) + ", which Lambda may still retry. " +
 		"After a later tick completes, that work needs a forced rerun"
 }
 

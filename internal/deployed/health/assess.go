@@ -64,6 +64,9 @@ type Report struct {
 	missedRanges []MissedTicks // the missed ticks that are not closed
 	past         pastRuns
 
+	unproven      tickList // see [Report.UnprovenTicks]; it includes closed ticks
+	listsUnproven bool
+
 	job     catalog.Job
 	times   *overdue.Watch // the due times, which a job with After can take from upstream; nil if unknown
 	changed time.Time      // when the schedule of the due times last changed

@@ -71,6 +71,10 @@ func (r Report) Checked(stored EncodedLedger, entries []history.Entry) EncodedLe
 		span := interval{since: r.Done, end: r.retryCutoff(), times: l.times, watched: r.watched, now: r.at}
 		l.add(span.explain(ticks, Records{Lock: r.Lock, History: entries}))
 	}
+
+	l.FirstPeriod = l.FirstPeriod.checked(r)
+	l.recordFirstTicks(r.watched, r.delivered, r.at)
+
 	// Confirm that the schedule applied to the recorded ticks, so that a later change does not discard them.
 	scheduleInForce := !r.Disabled && !settingsUnknown(r.job)
 	if scheduleInForce && slices.ContainsFunc(l.ticks, l.unconfirmed) {

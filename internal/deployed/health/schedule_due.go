@@ -45,3 +45,17 @@ func (m MissedTicks) Newest(limit int) (all []time.Time) {
 	}
 	return all
 }
+
+// Overrun returns how long the job's last run took, and the time from its due time to the next one. It reports
+// false unless the run took longer, and the job loses the ticks that cannot get the lock.
+func (r Report) Overrun() (took, interval time.Duration, found bool) {
+	run := r.Lock.Prev
+	if run == nil || run.Tick.IsZero() || r.times == nil || r.Disabled || !tracksMissed(r.job) {
+		return 0, 0, false
+	}
+
+	times := r.times.Schedule.From(run.Tick)
+	interval = times.Next(run.Tick).Sub(times.Last(run.Tick))
+	took = run.Ended.Sub(run.Started)
+	return took, interval, interval > 0 && took > interval
+}

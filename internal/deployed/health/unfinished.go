@@ -85,6 +85,9 @@ func bounded(entries []Entry, incomplete bool) List {
 // depends on it. Without [Input.Evidence], it has only the work that the lock item shows.
 func (r Report) Unfinished() List {
 	entries := slices.Concat(r.missedEntries(), r.workLeftEntries(), r.gapEntries(), r.ignoredEntries())
+	if r.listsUnproven {
+		entries = append(entries, r.UnprovenTicks()...)
+	}
 	entries = slices.DeleteFunc(entries, r.Closures.hide)
 	entries = append(entries, r.skipEntries(entries)...) // it applies the closures itself, to each tick
 	if e, found := r.unfinishedEntry(entries); found {

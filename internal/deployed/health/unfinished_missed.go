@@ -131,9 +131,11 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 	}
 	l := r.ledger // a copy, so that r.ledger keeps only the stored ticks
 	l.ticks = slices.Clone(l.ticks)
+	l.recordFirstTicks(r.watched, r.delivered, r.at)
 	// Update the recorded ticks from the lock item, and withhold those that may only be late.
 	l.restoreSkipped(r.Lock, r.watched, r.at)
 	awaitsEvent := l.applyLock(r.Lock, r.watched, r.Done, r.at)
+	r.unproven = l.unprovenTicks(r.at)
 	recorded := len(l.ticks)
 	l.ticks = slices.DeleteFunc(l.ticks, r.mayBeLate)
 	withheld := len(l.ticks) < recorded
@@ -164,13 +166,18 @@ func (r Report) mayBeLate(m missedTick) bool {
 // withRanges joins the missed ticks that are not closed into ranges. missedRanges has all of them. Missed
 // omits the current ticks, which the job reports as overdue or failing instead.
 func (r Report) withRanges() Report {
-	ticks := slices.DeleteFunc(slices.Clone(r.missed), func(m missedTick) bool {
-		_, closed := r.Closures.Of(m.due)
-		return closed
-	})
+	ticks := r.withoutClosed(r.missed)
 	r.missedRanges = r.rangesOf(ticks)
 	r.Missed = r.rangesOf(slices.DeleteFunc(ticks, r.isCurrent))
 	return r
+}
+
+// withoutClosed returns a copy of the ticks, except those that an operator has closed.
+func (r Report) withoutClosed(ticks tickList) tickList {
+	return slices.DeleteFunc(slices.Clone(ticks), func(m missedTick) bool {
+		_, closed := r.Closures.Of(m.due)
+		return closed
+	})
 }
 
 // isCurrent reports whether a tick is still the job's present problem: no later tick has completed, and the
@@ -321,21 +328,21 @@ func (m MissedTicks) String() string { return m.describe(formatTime) }
 func (m MissedTicks) describe(format func(time.Time) string) string {
 	switch {
 	case m.waived:
-		return m.spanWith(format) + " (skipped by an operator)"
+		return m.SpanWith(format) + " (skipped by an operator)"
 	case m.mixed:
-		return m.spanWith(format) + " (failed or skipped)"
+		return m.SpanWith(format) + " (failed or skipped)"
 	case m.Cause == "":
-		return m.spanWith(format)
+		return m.SpanWith(format)
 	case m.Cause == CausePaused:
-		return m.spanWith(format) + " (before or during a pause)"
+		return m.SpanWith(format) + " (before or during a pause)"
 	}
-	return m.spanWith(format) + " (" + m.Cause + ")"
+	return m.SpanWith(format) + " (" + m.Cause + ")"
 }
 
-// span returns the only due time, or "FIRST to LAST".
-func (m MissedTicks) span() string { return m.spanWith(formatTime) }
+func (m MissedTicks) span() string { return m.SpanWith(formatTime) }
 
-func (m MissedTicks) spanWith(format func(time.Time) string) string {
+// SpanWith returns the only due time, or "FIRST to LAST", in the given format.
+func (m MissedTicks) SpanWith(format func(time.Time) string) string {
 	if m.Count == 1 {
 		return format(m.First)
 	}

@@ -36,7 +36,7 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 			return Changed{}, err
 		}
 	}
-	r := health.Assess(in)
+	r := health.Assess(in).WithUnprovenTicks()
 	if first.Equal(last) {
 		r = c.WithRunsOf(ctx, e.Job, r, first)
 	}

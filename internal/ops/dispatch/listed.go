@@ -36,7 +36,7 @@ func ListedFor(ctx context.Context, c *operator.Client, j catalog.Job, ticks []t
 		r = c.WithRunsOf(ctx, j, r, ticks[0])
 	}
 	closures, _ := c.Closures(ctx, j) // the report has none if nothing is listed
-	return ListedIn(j, r.Unfinished(), closures, ticks)
+	return ListedIn(j, r.WithUnprovenTicks().Unfinished(), closures, ticks)
 }
 
 // ListedIn looks up ascending ticks in a job's list and closures.
@@ -103,7 +103,7 @@ func RangeTicks(ctx context.Context, c *operator.Client, j catalog.Job, from, to
 		return c.Ticks(ctx, j, from, to)
 	}
 	r, _ := c.Report(ctx, j) // Ticks reports the error
-	for _, e := range slices.Concat(r.Unfinished().All(), r.ExpiredMissed()) {
+	for _, e := range slices.Concat(r.Unfinished().All(), r.UnprovenTicks(), r.ExpiredMissed()) {
 		// The entry includes times up to its schedule's next due time, when another schedule may apply.
 		if !e.Includes(from) || !e.Includes(to) || to.Sub(e.Last) >= time.Minute {
 			continue

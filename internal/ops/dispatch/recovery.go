@@ -170,16 +170,13 @@ func newestLockedTick(ctx context.Context, c *operator.Client, j catalog.Job) (n
 	return newest, err
 }
 
-// rollout is how long a function can still run its old code after a deployment has started.
-const rollout = time.Minute
-
 // doubt says why a tick may have run without the lock, or returns "". The historyErr argument is the
 // error of [newestLockedTick].
 func doubt(j catalog.Job, lock control.State, tick time.Time, historyErr error) string {
 	started := health.LastStart(lock)
 	// Lambda starts the layer's wrapper before any code, so the configuration alone proves the lock.
 	layered := j.Found != nil && !j.MayIgnoreWrapper
-	settled := !j.Deployed.IsZero() && j.Deployed.Add(rollout).Before(tick)
+	settled := !j.Deployed.IsZero() && j.Deployed.Add(health.Rollout).Before(tick)
 	switch {
 	case j.Found != nil && j.Found.Function.Qualifier != "": // the observer cannot record a move during an outage either
 		return "Lambda does not say when its alias or version was changed, so the tick may have run without the lock"

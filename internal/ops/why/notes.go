@@ -10,6 +10,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // maxWarnings limits the warnings that a diagnosis quotes from the tick's runs.
@@ -20,7 +21,22 @@ func allNotes(f *Facts, s story, steps []Step) []string {
 	return slices.Concat(
 		progressNote(f), tickNotes(s), listNotes(f, s, steps), runNotes(f, s), warnings(f), blockerNotes(f, s),
 		cursorNotes(f), healthNotes(f, s), pageNotes(f), deploymentNotes(f, s), runCautions(f, s, steps), errorNote(f, s),
+		firstTicksNote(f), overrunNote(f, s),
 	)
+}
+
+// overrunNote names the cause if a job's ticks wait or are missed because its runs outlast its interval. It returns
+// nil for a failing job, whose failure matters more.
+func overrunNote(f *Facts, s story) []string {
+	took, interval, overruns := f.Health.Overrun()
+	tickWaits := s.tick.reason == JustDue && f.State.Held() && f.Spec.WithDefaults().Policy == job.Wait
+	harmful := tickWaits || f.Health.NeedsAttention()
+	if !f.Latest || !overruns || !harmful || f.Health.Failure != "" {
+		return nil
+	}
+
+	return []string{fmt.Sprintf("The job's last run took %s, which is longer than its interval of %s. "+
+		"First shorten the runs or lengthen the interval, because ticks and reruns must wait for the lock.", show.Span(took), show.Span(interval))}
 }
 
 // progressNote describes the progress of a long job's unfinished tick, or returns nil if there is none.

@@ -214,3 +214,27 @@ func TestWhySaysThatRerunCoversPartOfLongRange(t *testing.T) {
 		s.Want(exitOK, "why report", "2 ranges", "rerun up to 1000 ticks of each range:")
 	})
 }
+
+func TestWhyNamesOverrunBeforeReruns(t *testing.T) {
+	const overrun = "longer than its interval"
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.EveryMinute, Takes: 80 * time.Second, Timeout: 3 * time.Minute})
+		s.Pass(20 * time.Minute)
+
+		if text, _ := firstScreen(s); !strings.Contains(text, overrun) {
+			s.Errorf("the first screen lacks the cause: %s", text)
+		}
+		if out := s.Solotick("why", "report"); strings.Contains(out.Stdout, "Wait a minute") {
+			s.Error(out)
+		}
+		if out := s.Solotick("why", "report", "--json"); !strings.Contains(out.Stdout, overrun) {
+			s.Error(out)
+		}
+
+		s.Edit(func() { f.Takes = time.Second })
+		s.Pass(5 * time.Minute)
+		if out := s.Want(exitOK, "why report", "missed"); strings.Contains(out.Stdout, overrun) {
+			s.Error(out)
+		}
+	})
+}
