@@ -62,7 +62,15 @@ func synth() (err error) {
 		languages = &app.Languages{Sources: "functions", MailFrom: value("mailFrom"), MailTo: value("mailTo")}
 	}
 
-	_, err = app.NewStack(a, "solotick-"+stage, app.Props{
+	name := "solotick-" + stage
+	var verifier *app.Verifier
+	if value("verifyStack") != "" { // set by make verify-aws
+		name = value("verifyStack")
+		verifier = &app.Verifier{Account: value("verifyAccount"), Region: value("verifyRegion"), UserID: value("verifyUser")}
+	}
+
+	_, err = app.NewStack(a, name, app.Props{
+		Verifier:  verifier,
 		Languages: languages,
 		Stage:     stage, Functions: "dist/lambda", Architecture: value("architecture"), Tracing: value("tracing") == "true",
 		CacheSource: value("cacheSource"), CacheTarget: value("cacheTarget"),

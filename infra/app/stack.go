@@ -44,6 +44,9 @@ type Props struct {
 	Languages *Languages
 	// Jobs, if set, overrides the list in package functions.
 	Jobs []job.Spec
+	// Verifier, if set, binds the stack to an account and Region, and adds a role for
+	// `solotick check`. The output CheckRoleArn identifies the role.
+	Verifier *Verifier
 }
 
 // stack holds shared state while the stack is built.
@@ -95,6 +98,7 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 	s.scope = awscdk.NewStack(scope, jsii.String(id), &awscdk.StackProps{
 		Description:           jsii.String("solotick: scheduled jobs that run one at a time, once per tick"),
 		TerminationProtection: jsii.Bool(s.production),
+		Env:                   props.Verifier.environment(),
 	})
 
 	var err error
@@ -115,6 +119,9 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 	}
 
 	if err := s.monitor(); err != nil {
+		return nil, err
+	}
+	if err := s.addCheckRole(); err != nil {
 		return nil, err
 	}
 	return s.scope, cdk.NewManifest(s.scope, "Manifest", &cdk.ManifestProps{Locks: s.locks, Bus: s.bus, Jobs: s.jobs})

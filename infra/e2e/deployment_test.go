@@ -1,4 +1,4 @@
-//go:build e2e || e2e_cdk
+//go:build e2e || e2e_cdk || e2e_verify
 
 package e2e
 

@@ -1,6 +1,6 @@
 // Package e2e deploys the sample stack to an AWS emulator and tests its schedules, functions,
 // queues and roles. It also deploys the CDK samples of the guides. Run it with `make e2e`. Its AWS
-// requests go only to loopback addresses.
+// requests go only to loopback addresses. `make e2e-verify` rehearses `make verify-aws` in the same way.
 //
 // # Emulator limits
 //
@@ -14,7 +14,7 @@
 //   - It does not freeze processes, and each invocation has a separate log stream. `solotick
 //     check` skips the thaw check. `solotick up` does emulate freezing.
 //   - Its recursive loop detection ignores Go functions, so the RecursiveLoop setting is untested.
-//   - It enforces role policies and their conditions, but not trust policies or function
+//   - It enforces role policies and their conditions, but not a service's trust policy or function
 //     policies. It authorizes a transaction per table, which is our reading of the AWS
 //     documentation. `solotick check` verifies this on AWS.
 package e2e

@@ -101,6 +101,8 @@ func TestRecipesCallTheirPrograms(t *testing.T) {
 		"failed deployment":                {args: "deploy", fail: "cdk", calls: []string{"^cdk deploy "}, fails: true},
 		"destroy":                          {args: "destroy", calls: []string{"^cdk destroy -c stage=dev\n"}},
 		"destroy another stage":            {args: "destroy STAGE=prod", fails: true},
+		"verification without an account":  {args: "verify-aws", fails: true},
+		"verification with an invalid ID":  {args: "verify-aws ACCOUNT=1234", fails: true},
 		"vulnerabilities":                  {args: "vulnerabilities VULNDB=file:///db", calls: []string{" -version\n", `govulncheck@\S+ -db file:///db \./\.\.\.`, " -C infra "}},
 		"no vulnerability database":        {args: "vulnerabilities", fail: "-version", calls: []string{" -version\n"}, fails: true},
 	} {
