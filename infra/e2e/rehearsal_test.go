@@ -17,15 +17,17 @@ import (
 	"github.com/solotick/solotick/internal/check/permission"
 )
 
-// The rehearsals run concurrently in an account that also has solotick-dev. They must leave that
+// The rehearsals run in an account that also has solotick-dev. They must leave that
 // account as they found it.
 func TestVerifyAWS(t *testing.T) {
 	s := newSandbox(t)
 	before := s.inventory(t)
 
-	t.Run("rehearsals", func(t *testing.T) {
+	// This case runs alone, because the conformance suite's one-second leases can expire under load.
+	t.Run("success", func(t *testing.T) { rehearseSuccess(&rehearsal{T: t, sandbox: s}) })
+
+	t.Run("failures", func(t *testing.T) {
 		for name, rehearse := range map[string]func(*rehearsal){
-			"success":                  rehearseSuccess,
 			"guards":                   rehearseGuards,
 			"ignored condition":        rehearseIgnoredCondition,
 			"timeout":                  rehearseTimeout,
@@ -114,7 +116,7 @@ func rehearseTimeout(r *rehearsal) {
 }
 
 func rehearseFailedDeployment(r *rehearsal) {
-	r.editTemplate(`"S3Key": "`, `"S3Key": "missing-`)
+	r.editTemplate(`"Type": "String"`, `"Type": "SecureString"`) // CloudFormation cannot create such a parameter
 	r.wantFailure("deploy: failed", "ticks: not tried", "check: not tried")
 }
 
