@@ -47,8 +47,9 @@ func newBudget(ctx context.Context, c clock.Clock, spec job.Spec, takeoverDelay 
 	need := spec.Overhead() + takeoverDelay + work
 	left := deadline.Sub(now)
 	if left <= need {
-		return b, fmt.Errorf("singleton: job %q: the deadline is %s away, but a takeover needs lease %s + takeover delay %s + contend margin %s + reserve %s + work time %s = %s: raise the function's timeout or shorten the lease",
-			spec.Name, left.Round(time.Millisecond), spec.Lease, takeoverDelay, spec.ContendMargin, spec.Reserve, work, need)
+		enough := (need + job.MinWork + time.Second - 1).Truncate(time.Second)
+		return b, fmt.Errorf("singleton: job %q: the deadline is %s away, but a takeover needs lease %s + takeover delay %s + contend margin %s + reserve %s + work time %s = %s, plus %s to start: raise the function's timeout to %s or more, or shorten the lease",
+			spec.Name, left.Round(time.Millisecond), spec.Lease, takeoverDelay, spec.ContendMargin, spec.Reserve, work, need, job.MinWork, enough)
 	}
 
 	b.deadline = deadline.Add(-c.Now().Paused)

@@ -144,7 +144,7 @@ func TestShortDeadlineIsRejected(t *testing.T) {
 		}{
 			{-time.Second, []string{"passed 1s ago"}},
 			{0, []string{"passed 0s ago"}},
-			{42 * time.Second, []string{"deadline is 42s away", "lease 30s", "contend margin 10s", "reserve 2s", "= 42s"}},
+			{42 * time.Second, []string{"deadline is 42s away", "lease 30s", "contend margin 10s", "reserve 2s", "= 42s", "timeout to 43s"}},
 		} {
 			ctx, cancel := context.WithTimeout(w.Context(), c.left)
 			res, err := singleton.Do(ctx, p.locks, spec, w.scheduled(0), mustNotRun(t))
