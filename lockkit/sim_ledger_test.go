@@ -71,6 +71,7 @@ type ownership struct {
 	tokens          map[int64]bool
 	reacquired      bool // this owner acquired the lock more than once
 	freed           bool // this owner has released the lock
+	replaced        bool // another process took over from this owner
 	freedByOperator bool // an operator released or deleted this owner's lock
 	priorDeletions  int  // how often the item was deleted before this owner acquired it
 }
@@ -135,6 +136,7 @@ func (l *ledger) wrote(w lockWrite) {
 	default:
 		if b.owner != "" {
 			l.tookOver(w)
+			l.ownerships[b.owner].replaced = true
 		}
 		l.acquired(w)
 	}
@@ -379,7 +381,11 @@ func (l *ledger) checkAcquire(owner string, token int64, held bool) {
 
 // checkRelease checks that the lock was really freed after Release returned nil.
 func (l *ledger) checkRelease(owner string) {
-	if t := l.ownerships[owner]; t == nil || !t.freed && !t.freedByOperator {
+	t := l.ownerships[owner]
+	if l.mayOverlap && t != nil && t.replaced {
+		return // after a lost request, an early takeover looks like a release and a new acquire
+	}
+	if t == nil || !t.freed && !t.freedByOperator {
 		l.violate(accurateResults, "a release of %.4s reports success, but the lock was never released: %v", owner, l.item)
 	}
 }

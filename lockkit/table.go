@@ -155,7 +155,7 @@ func WithMaxClockSkew(d time.Duration) Option {
 //
 // The contender compares its wall clock with the holder's timestamp. If their clocks differ by
 // more than maxSkew, it can replace a live holder. [Lease.Write] still rejects that holder's
-// writes. maxSkew must not be negative.
+// writes, but a retried [Lease.Release] may not report the takeover. maxSkew must not be negative.
 //
 // The option has no effect on a holder that stores no timestamp, such as the .NET library. It is
 // ignored under `solotick up --debug`, where a lease outlasts a breakpoint.
