@@ -378,7 +378,10 @@ func idempotencyKey(run *Run, key string) string {
 	case strings.HasPrefix(run.plan.RerunID, itemloop.ResendPrefix):
 		scope = run.plan.RerunID
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %t %q %q", run.table, run.plan.Spec.Name, run.Tick.UnixMilli(), run.Final, scope, key))
+
+	quote := itemloop.Quote // the result of %q depends on the Go version
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d %t %s %s", quote(run.table), quote(run.plan.Spec.Name), run.Tick.UnixMilli(), run.Final, quote(scope), quote(key)))
+
 	// Some APIs require a version 4 UUID.
 	sum[6] = sum[6]&0x0f | 0x40 // version
 	sum[8] = sum[8]&0x3f | 0x80 // variant

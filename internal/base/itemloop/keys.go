@@ -3,7 +3,6 @@ package itemloop
 import (
 	"crypto/sha256"
 	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -61,7 +60,7 @@ func RecordedKey(key string, limit int) string {
 // key, so that both fit in the lock item.
 func Blame(key string) string {
 	const whole, half = 36, 12 // a UUID stays whole
-	text := strconv.Quote(key)
+	text := Quote(key)
 	if text = text[1 : len(text)-1]; len(text) > whole {
 		text = strings.ToValidUTF8(text[:half]+"…"+text[len(text)-half:], "")
 	}
@@ -72,6 +71,6 @@ func Blame(key string) string {
 func Blames(recorded, key string) bool {
 	// Earlier releases began the error with the key, and cut it anywhere.
 	const shown = 20
-	earlier := "item " + strconv.Quote(key) + ":"
+	earlier := "item " + Quote(key) + ":"
 	return strings.HasSuffix(recorded, Blame(key)) || strings.Contains(recorded, earlier[:min(len(earlier), shown)])
 }
