@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -159,6 +160,17 @@ var invalidInputs = map[string]string{
 	"control characters":     `{"tick":"a\nb\u0000\u001b[31m"}`,
 }
 
+// jsonError matches a message of package json, with our text before and after it.
+var jsonError = regexp.MustCompile(`((?:not JSON|envelope|invalid detail) \().+?(\): "|\); expected)|json: error calling .+`)
+
+// maskJSONError hides the standard library's wording, which differs between Go versions.
+func maskJSONError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(jsonError.ReplaceAllString(err.Error(), "${1}$$JSON_ERROR${2}"))
+}
+
 func TestDecodeRejectsInvalidInput(t *testing.T) {
 	for name, input := range invalidInputs {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +182,7 @@ func TestDecodeRejectsInvalidInput(t *testing.T) {
 			if !ok || !errors.Is(err, events.ErrInput) || in.Got == "" || in.Want == "" || in.Fix == "" {
 				t.Errorf("error lacks Got, Want or Fix: %#v", err)
 			}
-			golden.Error(t, err)
+			golden.Error(t, maskJSONError(err))
 			checkText(t, err)
 			if got != (events.Tick{}) {
 				t.Errorf("nonzero tick returned with an error: %+v", got)

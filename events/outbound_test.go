@@ -241,7 +241,7 @@ func TestEncodeDetailRejectsInvalidDetail(t *testing.T) {
 		events.Gap{Header: events.Header{Job: "j", At: time.Date(12000, 1, 1, 0, 0, 0, 0, time.UTC)}},
 	} {
 		b, err := events.EncodeDetail(detail)
-		golden.Error(t, err, i)
+		golden.Error(t, maskJSONError(err), i)
 		if b != nil {
 			t.Errorf("%+v: got %s, want nil", detail, b)
 		}
@@ -262,7 +262,7 @@ func TestDecodeOutboundRejectsInvalidInput(t *testing.T) {
 		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j","at":1}}`,
 	} {
 		_, err := events.DecodeOutbound([]byte(input))
-		golden.Error(t, err, input)
+		golden.Error(t, maskJSONError(err), input)
 		if _, typed := errors.AsType[*events.InputError](err); !typed {
 			t.Errorf("%s: got %v, want an InputError", input, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"regexp"
 	"slices"
@@ -24,9 +25,15 @@ const (
 	smartQuotes   = "“”„‘’"
 )
 
-// explainSyntax replaces a syntax error that names only the first byte of a character.
+// explainSyntax replaces a syntax error that names only the first byte of a character, or that
+// reports the end of the text. Decoder.Token reports the end differently in each Go version.
 func explainSyntax(text string, err error) error {
-	switch _, syntax := errors.AsType[*json.SyntaxError](err); {
+	_, syntax := errors.AsType[*json.SyntaxError](err)
+	truncated := errors.Is(json.NewDecoder(strings.NewReader(text)).Decode(new(json.RawMessage)), io.ErrUnexpectedEOF)
+
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), syntax && truncated:
+		return errors.New("unexpected end of JSON")
 	case syntax && strings.HasPrefix(text, byteOrderMark):
 		return errors.New("it starts with a byte order mark")
 	case syntax && strings.ContainsAny(text, smartQuotes):

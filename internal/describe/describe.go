@@ -130,9 +130,6 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 	if err == nil {
 		_, err = d.Token() // the closing brace
 	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errors.New("unexpected end of JSON")
-	}
 	if err != nil {
 		return err
 	}

@@ -327,7 +327,11 @@ func describeTypeError(err error) string {
 		wants = "a list"
 	default:
 	}
-	return fmt.Sprintf("%s has type %s, but must be %s", cmp.Or(typeErr.Field, "the value"), typeErr.Value, wants)
+
+	// Since Go 1.27, the path also has list indexes, which would read like values.
+	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
+	names := slices.DeleteFunc(strings.Split(typeErr.Field, "."), isIndex)
+	return fmt.Sprintf("%s has type %s, but must be %s", cmp.Or(strings.Join(names, "."), "the value"), typeErr.Value, wants)
 }
 
 // hash matches the suffix that the CDK adds to a logical ID.
