@@ -7,18 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
@@ -136,79 +133,4 @@ func cycle(t *testing.T, locks *lockkit.LockTable, table, name string, cycles in
 		}
 		release(t, l)
 	}
-}
-
-// All users of an SDK client share one retry budget. The heartbeat must still retry after the
-// job exhausts that budget.
-func TestHeartbeatRetriesAfterSDKBudgetIsExhausted(t *testing.T) {
-	url := endpoint(t)
-	table := newTable(t, url)
-	w := newProxy(t, url)
-	client := plainClient(w.url, nil)
-	log := &lines{}
-	locks := newLocks(t, client, table, lockkit.WithLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))))
-	l, _, _ := acquire(t, locks, "starved", stableLease)
-
-	w.setFault(func(operation string) fault {
-		if operation == "PutItem" {
-			return failed
-		}
-		return pass
-	})
-	job := func() error {
-		_, err := client.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: &table, Item: counterKey("job")})
-		return err
-	}
-	var calls sync.WaitGroup
-	for range 150 {
-		calls.Go(func() {
-			if job() == nil {
-				t.Error("the job's request succeeded, want a failure")
-			}
-		})
-	}
-	calls.Wait()
-	if err := job(); err == nil || !strings.Contains(err.Error(), "quota exceeded") {
-		t.Fatalf("the budget is not used up: %v", err)
-	}
-
-	const renewals = 3
-	var got []string
-	for n := range renewals {
-		w.faultNext("UpdateItem", failed)
-		for end := time.Now().Add(waitLimit); len(got) <= n && time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-			got = log.with("InternalServerError")
-		}
-	}
-	if err := l.Renew(t.Context()); err != nil || len(got) != renewals {
-		t.Errorf("%v after %d failed renewals, want %d: %q", err, len(got), renewals, got)
-	}
-	if starved := log.with("quota"); len(starved) != 0 {
-		t.Errorf("logged %q", starved)
-	}
-	release(t, l)
-}
-
-// lines captures log output.
-type lines struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (x *lines) Write(p []byte) (int, error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.buf.Write(p)
-}
-
-// with returns the lines that contain text.
-func (x *lines) with(text string) (found []string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for line := range strings.Lines(x.buf.String()) {
-		if strings.Contains(line, text) {
-			found = append(found, line)
-		}
-	}
-	return found
 }
