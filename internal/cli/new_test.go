@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -44,7 +45,33 @@ func TestNewRejectsOwnSourceTree(t *testing.T) {
 	}
 }
 
+// asCommand is the variable that makes the test binary act as solotick.
+const asCommand = "SOLOTICK_TEST_AS_COMMAND"
+
+// binaryWithClone returns the test binary and the clone that it must find. A binary that is built with
+// -trimpath finds only the clone that it is stored in, so binaryWithClone copies it into an empty clone.
+func binaryWithClone(t *testing.T) (binary, clone string) {
+	t.Helper()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, source, _, _ := runtime.Caller(0); filepath.IsAbs(source) {
+		return self, filepath.Join(source, "..", "..", "..")
+	}
+
+	clone, err = filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), "cp", self, "../../go.mod", clone).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return filepath.Join(clone, filepath.Base(self)), clone
+}
+
 func TestNewUsesCloneThatBuiltIt(t *testing.T) {
+	binary, clone := binaryWithClone(t)
 	fakeTidy(t)
 	parent := filepath.Join(t.TempDir(), "my jobs")
 	if err := os.Mkdir(parent, 0o755); err != nil {
@@ -52,12 +79,15 @@ func TestNewUsesCloneThatBuiltIt(t *testing.T) {
 	}
 	t.Chdir(parent)
 	var stdout, stderr bytes.Buffer
-	if code := Run(t.Context(), []string{"new", "letters"}, Console{Getenv: os.Getenv, Out: &stdout, Err: &stderr}); code != exitOK {
-		t.Fatalf("%d: %s", code, &stderr)
+	create := exec.CommandContext(t.Context(), binary, "new", "letters")
+	create.Env = append(os.Environ(), asCommand+"=yes")
+	create.Stdout, create.Stderr = &stdout, &stderr
+	if err := create.Run(); err != nil {
+		t.Fatalf("%v: %s", err, &stderr)
 	}
 	for _, file := range []string{"letters/go.mod", "letters/infra/go.mod"} {
-		if text, err := os.ReadFile(file); err != nil || checkout() == "" || !strings.Contains(string(text), checkout()) {
-			t.Errorf("%s does not use the clone %q: %v\n%s", file, checkout(), err, text)
+		if text, err := os.ReadFile(file); err != nil || !strings.Contains(string(text), clone) {
+			t.Errorf("%s does not use the clone %q: %v\n%s", file, clone, err, text)
 		}
 	}
 	if !exists("letters/go.sum") {

@@ -25,7 +25,8 @@ func TestTimeFlagsAcceptAllFormats(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := time.Now().In(zone).AddDate(0, 0, -2)
+	now := time.Now().In(zone)
+	before := time.Date(now.Year(), now.Month(), now.Day()-2, 4, 0, 0, 0, zone) // the zone's name can change during a day
 	day := before.Format(time.DateOnly)
 	for _, text := range []string{
 		day + "T03:00:00Z", day + "T03:00Z", day, "04:00", "yesterday", "yesterday 04:00", "25h ago", "1d 1h", "26 hours", "25h 30m", "03:00 UTC", "4am Europe/Berlin",
