@@ -46,12 +46,13 @@ func newUser(t *testing.T, env []string) *user {
 	return u
 }
 
-// sh runs a shell line and returns its output. A change of directory persists.
+// sh runs a shell line and returns its output. A change of directory persists. The umask is as
+// strict as on a hardened machine.
 func (u *user) sh(line string) string {
 	u.Helper()
 	began := time.Now()
 	where := filepath.Join(u.TempDir(), "where")
-	out := output(u.T, u.dir, append(u.env, "WHERE="+where), "bash", "-c", "set -e\n"+line+"\npwd >$WHERE")
+	out := output(u.T, u.dir, append(u.env, "WHERE="+where), "bash", "-c", "set -e\numask 077\n"+line+"\npwd >$WHERE")
 	at, err := os.ReadFile(where)
 	if err != nil {
 		u.Fatal(err)
@@ -59,6 +60,16 @@ func (u *user) sh(line string) string {
 	u.dir = strings.TrimSpace(string(at))
 	u.Logf("$ %s  (%.1fs)\n%s", line, time.Since(began).Seconds(), out)
 	return out
+}
+
+// behindProxy returns the same session with an HTTP proxy that refuses connections. Go still
+// downloads modules, because it uses HTTPS.
+func (u *user) behindProxy() *user {
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	proxy.Close()
+
+	env := append(slices.Clip(u.env), "HTTP_PROXY="+proxy.URL, "http_proxy="+proxy.URL)
+	return &user{T: u.T, dir: u.dir, env: env}
 }
 
 // saveHandler saves the tutorial's slow handler.
@@ -185,13 +196,18 @@ func (u *user) follow(page, block string) {
 	}
 }
 
-// The README's commands work in a fresh clone, although the module cannot be downloaded.
+// The README's commands work in a fresh clone, although the module cannot be downloaded. The user's
+// settings differ from CI's, but only in ways that keep Go's build cache valid. GOTOOLCHAIN is inherited.
 func TestQuickStart(t *testing.T) {
 	origin, _ := published(t)
-	u := newUser(t, nil)
-	u.sh(shell.Line("git", "clone", "--quiet", origin) + " && cd solotick")
+	u := newUser(t, []string{"TZ=Asia/Kolkata"})
+	u.sh(shell.Line("git", "clone", "--quiet", "--config", "core.autocrlf=true", origin) + " && cd solotick")
 	clone := u.dir
-	u.follow(frontPage, "quick start")
+	if offset := u.sh("date +%z"); offset != "+0530\n" {
+		t.Fatalf("got the UTC offset %q, want +0530: install tzdata", offset)
+	}
+
+	u.behindProxy().follow(frontPage, "quick start")
 	u.follow(frontPage, "install")
 	u.follow(tutorial, "create")
 	u.subtest("make synth", func(u *user) {
