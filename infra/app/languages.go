@@ -1,6 +1,9 @@
 package app
 
 import (
+	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
@@ -44,7 +47,7 @@ func (s *stack) deployLanguages() error {
 	}
 	digest.AddToRolePolicy(allow(*s.scope.FormatArn(&awscdk.ArnComponents{Service: jsii.String("ses"), Resource: jsii.String("identity"), ResourceName: jsii.String("*")}), "ses:SendEmail"))
 
-	export, err := s.deployFunction(functions.OrdersExport, awslambda.Runtime_NODEJS_22_X(), "export.handler", map[string]*string{
+	export, err := s.deployFunction(functions.OrdersExport, awslambda.Runtime_NODEJS_24_X(), "export.handler", map[string]*string{
 		"SOLOTICK_EXPORT_BUCKET": exports.BucketName(),
 	}, false)
 	if err != nil {
@@ -56,11 +59,16 @@ func (s *stack) deployLanguages() error {
 
 // deployFunction creates a function that can read the orders table, and deploys it as a job.
 func (s *stack) deployFunction(spec job.Spec, runtime awslambda.Runtime, handler string, environment map[string]*string, disabled bool) (awslambda.Function, error) {
+	code := filepath.Join(*awscdk.Stage_Of(s.scope).Outdir(), "sources", spec.Name)
+	if err := copyReadable(code, filepath.Join(s.props.Languages.Sources, spec.Name)); err != nil {
+		return nil, fmt.Errorf("copy the code of %s from %s: %w", spec.Name, s.props.Languages.Sources, err)
+	}
+
 	environment["SOLOTICK_ORDERS_TABLE"] = s.orders.TableName()
 	logs := awslogs.NewLogGroup(s.scope, jsii.String(spec.Name+"-logs"), &awslogs.LogGroupProps{Retention: awslogs.RetentionDays_ONE_MONTH, RemovalPolicy: s.removal()})
 	f := awslambda.NewFunction(s.scope, jsii.String(spec.Name+"-function"), &awslambda.FunctionProps{
 		Runtime: runtime, Handler: &handler, Architecture: s.hosting.Architecture, LogGroup: logs, LoggingFormat: awslambda.LoggingFormat_JSON,
-		Code: awslambda.Code_FromAsset(jsii.String(filepath.Join(s.props.Languages.Sources, spec.Name)), &awss3assets.AssetOptions{
+		Code: awslambda.Code_FromAsset(&code, &awss3assets.AssetOptions{
 			Exclude: jsii.Strings("test_*", "*.test.mjs", "*.json", "__pycache__"),
 		}),
 		Timeout: awscdk.Duration_Seconds(jsii.Number(job.DefaultTimeout.Seconds())), MemorySize: jsii.Number(256), Environment: &environment,
@@ -75,4 +83,22 @@ func (s *stack) deployFunction(spec job.Spec, runtime awslambda.Runtime, handler
 	}
 	s.jobs = append(s.jobs, j)
 	return f, nil
+}
+
+// copyReadable replaces a directory with a copy that all users can read. Lambda reads the code as
+// another user, and a clone's modes depend on the umask.
+func copyReadable(to, from string) error {
+	if err := os.RemoveAll(to); err != nil {
+		return err
+	}
+	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
+		return err
+	}
+
+	return filepath.WalkDir(to, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		return os.Chmod(path, 0o755)
+	})
 }

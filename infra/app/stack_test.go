@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aws/aws-cdk-go/awscdk/v2"
 
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/infra/app"
@@ -240,7 +243,7 @@ func TestNewStackRejectsInvalidProps(t *testing.T) {
 // `solotick up --schema` must be able to read the synthesized template.
 func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
 	wrapper := t.TempDir()
-	if err := os.WriteFile(filepath.Join(wrapper, "solotick"), []byte("#!/bin/sh\n"), 0o755); err != nil {
+	if err := writeExecutable(filepath.Join(wrapper, "solotick"), []byte("#!/bin/sh\n")); err != nil {
 		t.Fatal(err)
 	}
 	text := template(t, stack(t, app.Props{Languages: &app.Languages{Wrapper: wrapper, Sources: "../../functions", MailFrom: "shop@example.com", MailTo: "team@example.com"}}))
@@ -265,5 +268,30 @@ func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
 	}
 	if buckets != 1 {
 		t.Errorf("%d buckets, want 1", buckets)
+	}
+}
+
+func TestLanguageSamplesAreReadableInPrivateClone(t *testing.T) {
+	sources := t.TempDir()
+	err := errors.Join(
+		os.CopyFS(sources, os.DirFS("../../functions")),
+		os.Chmod(filepath.Join(sources, "mail-digest", "digest.py"), 0o600),
+		writeExecutable(filepath.Join(sources, "solotick"), []byte("#!/bin/sh\n")),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s := stack(t, app.Props{Languages: &app.Languages{Wrapper: sources, Sources: sources}})
+	staged, _ := filepath.Glob(filepath.Join(*awscdk.Stage_Of(s).Outdir(), "asset.*", "digest.py"))
+	if len(staged) != 1 {
+		t.Fatalf("got the assets %q, want one", staged)
+	}
+	info, err := os.Stat(staged[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode()&0o444 != 0o444 {
+		t.Errorf("got mode %v, want a file that all users can read", info.Mode())
 	}
 }

@@ -13,11 +13,13 @@ import (
 
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/infra/app"
+	"github.com/solotick/solotick/internal/repo/awsenv"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
+	awsenv.ClearLocal()
 	code := m.Run()
 	jsii.Close()
 	os.Exit(code)
@@ -35,7 +37,7 @@ func stubFunctions(t *testing.T, jobs []job.Spec) string {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, name, "bootstrap"), []byte("#!/bin/sh\necho "+name), 0o755); err != nil {
+		if err := writeExecutable(filepath.Join(dir, name, "bootstrap"), []byte("#!/bin/sh\necho "+name)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -105,4 +107,12 @@ func devTemplate(t *testing.T) []byte {
 	t.Helper()
 	dev.once.Do(func() { dev.template = template(t, stack(t, app.Props{})) })
 	return dev.template
+}
+
+// writeExecutable writes a file with the mode that Lambda needs, whatever the umask.
+func writeExecutable(path string, content []byte) error {
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		return err
+	}
+	return os.Chmod(path, 0o755)
 }

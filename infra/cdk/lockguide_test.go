@@ -132,6 +132,9 @@ func synthesizeLockGuide(t *testing.T, function string) map[string]guideResource
 	if err := os.Link(function, filepath.Join(code, "bootstrap")); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.Chmod(function, 0o755); err != nil { // as the guide's commands do
+		t.Fatal(err)
+	}
 	app := exec.CommandContext(t.Context(), readme.Build(t, "..", readme.Block(t, lockGuide, "file: infra/main.go")))
 	app.Dir = project
 	app.Env = append(os.Environ(), "CDK_OUTDIR=cdk.out")

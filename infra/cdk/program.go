@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/solotick/solotick/internal/bootstrap"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/version"
 )
 
@@ -31,7 +32,12 @@ func checkExecutable(dir, name string, architecture awslambda.Architecture) erro
 		return fmt.Errorf("%s is a directory: must be an executable", file)
 	}
 	if mode := info.Mode().Perm(); mode&0o555 != 0o555 {
-		return fmt.Errorf("%s has mode %#o: must be readable and executable by all users; run chmod 755", file, mode)
+		if absolute, err := filepath.Abs(file); err == nil { // the user's shell can be in another directory
+			file = absolute
+		}
+		// A deployment may rebuild the file, and a strict umask would then undo the chmod.
+		remedy := "umask 022 && " + shell.Line("chmod", "755", file)
+		return fmt.Errorf("%s has mode %#o: must be readable and executable by all users; in the shell that builds and deploys, run: %s", file, mode, remedy)
 	}
 
 	built, err := bootstrap.Architecture(file)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/repo/awsenv"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -19,6 +20,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(functionEnv) != "" {
 		runAsFunction()
 	}
+	awsenv.ClearLocal()
 	code := m.Run()
 	jsii.Close()
 	os.Exit(code)
@@ -43,7 +45,7 @@ func newWorld(t *testing.T) *world {
 	// Skip CloudFormation validation. A test in package app validates the whole template.
 	app := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), BuiltinCloudFormationValidation: jsii.Bool(false)})
 	w := &world{T: t, stack: awscdk.NewStack(app, jsii.String("stack"), nil), code: t.TempDir()}
-	if err := os.WriteFile(filepath.Join(w.code, "bootstrap"), []byte("#!/bin/sh\n"), 0o755); err != nil {
+	if err := writeExecutable(filepath.Join(w.code, "bootstrap"), []byte("#!/bin/sh\n")); err != nil {
 		t.Fatal(err)
 	}
 	var err error
@@ -85,4 +87,12 @@ func (w *world) resources(kind string) map[string]map[string]any {
 func (w *world) has(kind string, properties map[string]any) {
 	w.Helper()
 	w.template().HasResourceProperties(jsii.String(kind), properties)
+}
+
+// writeExecutable writes a file with the mode that Lambda needs, whatever the umask.
+func writeExecutable(path string, content []byte) error {
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		return err
+	}
+	return os.Chmod(path, 0o755)
 }

@@ -2,11 +2,11 @@ package cdk_test
 
 import (
 	"debug/elf"
+	"encoding/binary"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +28,7 @@ import (
 func (w *world) wrapper() cdk.Wrapper {
 	w.Helper()
 	dir := w.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "solotick"), []byte("#!/bin/sh\nexec \"$@\"\n"), 0o755); err != nil {
+	if err := writeExecutable(filepath.Join(dir, "solotick"), []byte("#!/bin/sh\nexec \"$@\"\n")); err != nil {
 		w.Fatal(err)
 	}
 	return cdk.Wrapper{Code: dir}
@@ -139,17 +139,17 @@ func TestWrapperRejectsUnsupportedFunctions(t *testing.T) {
 	w := newWorld(t)
 	wrapper := w.wrapper()
 	intel := t.TempDir()
-	self, err := os.ReadFile("/proc/self/exe")
+	header, err := binary.Append(nil, binary.LittleEndian, elf.Header64{
+		Ident:   [16]byte{0x7f, 'E', 'L', 'F', byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB), byte(elf.EV_CURRENT)},
+		Machine: uint16(elf.EM_X86_64), Version: uint32(elf.EV_CURRENT),
+	})
 	if err == nil {
-		err = os.WriteFile(filepath.Join(intel, "solotick"), self, 0o755)
+		err = writeExecutable(filepath.Join(intel, "solotick"), header)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	other := awslambda.Architecture_ARM_64()
-	if runtime.GOARCH == "arm64" {
-		other = awslambda.Architecture_X86_64()
-	}
 	for i, test := range []struct {
 		change func(*awslambda.FunctionProps)
 		spec   func(*job.Spec)

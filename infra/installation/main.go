@@ -37,7 +37,11 @@ func run(args []string) error {
 	if err := os.Mkdir(stub, 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(stub, "bootstrap"), []byte("#!/bin/sh\n"), 0o755); err != nil { // the constructs require this mode
+	executable := filepath.Join(stub, "bootstrap")
+	if err := os.WriteFile(executable, []byte("#!/bin/sh\n"), 0o600); err != nil {
+		return err
+	}
+	if err := os.Chmod(executable, 0o755); err != nil { // the constructs require this mode, whatever the umask
 		return err
 	}
 	app := awscdk.NewApp(&awscdk.AppProps{Outdir: &out, BuiltinCloudFormationValidation: jsii.Bool(false), AnalyticsReporting: jsii.Bool(false)})
