@@ -14,7 +14,7 @@
 //   - It does not freeze processes, and each invocation has a separate log stream. `solotick
 //     check` skips the thaw check. `solotick up` does emulate freezing.
 //   - Its recursive loop detection ignores Go functions, so the RecursiveLoop setting is untested.
-//   - It enforces role policies and their conditions, but not a service's trust policy or function
-//     policies. It authorizes a transaction per table, which is our reading of the AWS
+//   - It enforces role policies and their conditions, but not function policies or a role's trust
+//     in a service. It authorizes a transaction per table, which is our reading of the AWS
 //     documentation. `solotick check` verifies this on AWS.
 package e2e

@@ -9,8 +9,11 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/repo/awsenv"
 )
 
 // The tests share one deployment but use separate jobs or ticks.
@@ -20,6 +23,9 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	awsenv.ClearLocal()
+	syscall.Umask(0o022) // the constructs reject executables that Lambda could not read
+
 	code := 1
 	if err := deploy(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)

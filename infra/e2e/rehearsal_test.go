@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bytes"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
 // The rehearsals run in an account that also has solotick-dev. They must leave that
@@ -30,6 +32,7 @@ func TestVerifyAWS(t *testing.T) {
 		for name, rehearse := range map[string]func(*rehearsal){
 			"guards":                   rehearseGuards,
 			"ignored condition":        rehearseIgnoredCondition,
+			"denied cleanup":           rehearseDeniedCleanup,
 			"timeout":                  rehearseTimeout,
 			"failed deployment":        rehearseFailedDeployment,
 			"missing job permission":   rehearseMissingJobPermission,
@@ -99,12 +102,16 @@ func rehearseGuards(r *rehearsal) {
 
 func rehearseIgnoredCondition(r *rehearsal) {
 	condition := regexp.MustCompile(`"ConditionExpression":"([^"]+)"`)
+	db := dynamotest.New()
 	r.intercept = func(request *request) {
+		if request.isDynamoDB {
+			request.handler = db
+		}
 		if request.operation == "TransactWriteItems" {
 			request.body = condition.ReplaceAll(request.body, []byte(`"ConditionExpression":"$1 OR attribute_not_exists(absent)"`))
 		}
 	}
-	r.wantFailure("conformance: failed", "failed: stale write", "deploy: not tried")
+	r.wantFailure("failed: lock:_held_check", "failed: stale write", "deploy: not tried")
 }
 
 func rehearseTimeout(r *rehearsal) {
@@ -113,6 +120,27 @@ func rehearseTimeout(r *rehearsal) {
 		r.Error("the run succeeded")
 	}
 	r.wantReport(output, "conformance: timed out", "fencing: not tried")
+}
+
+func rehearseDeniedCleanup(r *rehearsal) {
+	db := dynamotest.New()
+	db.Inject(dynamotest.Fault{Operation: "DeleteTable", Kind: dynamotest.FaultError, Code: "AccessDeniedException", Count: -1})
+	r.intercept = func(request *request) {
+		if request.isDynamoDB {
+			request.handler = db
+		}
+		if request.operation == "CreateTable" {
+			r.pressCtrlC()
+		}
+	}
+
+	output, _ := r.run()
+	_, cleanup, _ := strings.Cut(output, "== cleanup")
+	for _, want := range []string{"cleanup: failed", "NOT DELETED: table solotick-conformance-", "aws dynamodb delete-table"} {
+		if !strings.Contains(cleanup, want) {
+			r.Errorf("the output lacks %q", want)
+		}
+	}
 }
 
 func rehearseFailedDeployment(r *rehearsal) {
@@ -138,7 +166,9 @@ func rehearseInterruptedDeployment(r *rehearsal) {
 		case "ExecuteChangeSet":
 			r.pressCtrlC()
 		case "DeleteStack":
-			request.reject = deletions.Add(1) == 1
+			if deletions.Add(1) == 1 {
+				request.handler = http.NotFoundHandler()
+			}
 		}
 	}
 	r.wantFailure("deploy: interrupted", "ticks: not tried")

@@ -137,10 +137,11 @@ type rehearsal struct {
 
 // request is an intercepted AWS request.
 type request struct {
-	operation string
-	form      url.Values // only for STS and CloudFormation
-	body      []byte     // may be replaced
-	reject    bool       // respond with status 400 instead
+	isDynamoDB bool
+	operation  string
+	form       url.Values   // only for STS and CloudFormation
+	body       []byte       // a change invalidates the signature, which the emulator checks
+	handler    http.Handler // the emulator, unless it is replaced
 }
 
 func (r *rehearsal) ServeHTTP(w http.ResponseWriter, in *http.Request) {
@@ -149,8 +150,14 @@ func (r *rehearsal) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		return // the client was interrupted
 	}
 
-	intercepted := &request{body: body}
-	_, intercepted.operation, _ = strings.Cut(in.Header.Get("X-Amz-Target"), ".")
+	endpoint, _ := url.Parse(*r.sandbox.root.BaseEndpoint)
+	service, operation, _ := strings.Cut(in.Header.Get("X-Amz-Target"), ".")
+	intercepted := &request{
+		isDynamoDB: strings.HasPrefix(service, "DynamoDB"),
+		operation:  operation,
+		body:       body,
+		handler:    httputil.NewSingleHostReverseProxy(endpoint),
+	}
 	if strings.HasPrefix(in.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
 		intercepted.form, _ = url.ParseQuery(string(body))
 		intercepted.operation = intercepted.form.Get("Action")
@@ -158,17 +165,12 @@ func (r *rehearsal) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	if r.intercept != nil {
 		r.intercept(intercepted)
 	}
-	if intercepted.reject {
-		w.WriteHeader(http.StatusBadRequest)
-		return
-	}
 
 	// As on AWS, a request takes effect even if its client has gone.
 	out := in.WithContext(r.Context())
 	out.Body = io.NopCloser(bytes.NewReader(intercepted.body))
 	out.ContentLength = int64(len(intercepted.body))
-	target, _ := url.Parse(*r.sandbox.root.BaseEndpoint)
-	httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, out)
+	intercepted.handler.ServeHTTP(w, out)
 }
 
 // run runs the command with a short load. The make variables override the defaults and the environment.

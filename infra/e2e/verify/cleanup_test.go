@@ -28,10 +28,12 @@ const (
 
 	// settleTime lets an abandoned request take effect, so that its resource is not overlooked.
 	settleTime = 5 * time.Second
-	// stackPatience is how long cleanup waits for a creation or rollback, and retries a failed
-	// deletion. CloudFormation cannot delete a table that is still being created.
+	// stackPatience is how long cleanup waits for a creation or rollback, because CloudFormation
+	// cannot delete a table that is still being created.
 	stackPatience = 5 * time.Minute
-	deleteTimeout = 20 * time.Minute
+	// stackRetryTime is how long cleanup retries after DELETE_FAILED.
+	stackRetryTime = 10 * time.Minute
+	deleteTimeout  = 20 * time.Minute
 )
 
 // resource is something that this run may have created.
@@ -120,7 +122,7 @@ func (v *verification) removeStack(ctx context.Context, name string, waited time
 			return pending
 		}
 	case stacktypes.StackStatusDeleteFailed:
-		if waited > 2*stackPatience {
+		if waited > stackRetryTime {
 			return fmt.Errorf("%w: %s", errStackStuck, aws.ToString(stack.StackStatusReason))
 		}
 	default: // includes REVIEW_IN_PROGRESS, which lasts until a change set is executed

@@ -15,6 +15,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/repo/awsenv"
 )
 
 var (
@@ -28,6 +29,7 @@ var (
 var current *verification
 
 func TestMain(m *testing.M) {
+	awsenv.ClearLocal()
 	flag.Parse()
 
 	var err error
@@ -49,6 +51,9 @@ func TestVerify(t *testing.T) {
 	v := current
 	ctx, cancel := context.WithTimeout(interruptible(t), *timeout)
 	defer cancel()
+
+	stopNotice := context.AfterFunc(ctx, func() { fmt.Println("\nStopping. Wait for the cleanup.") })
+	defer stopNotice()
 
 	v.printPlan()
 	t.Cleanup(func() {

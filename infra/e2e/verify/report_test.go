@@ -79,7 +79,7 @@ This run creates and then deletes:
     queues, log groups, alarms, parameters, event bus, topic and dashboard
   - 3 temporary tables and 3 one-time schedules
 
-Estimate: 20 minutes and less than US$0.25. The load is at most %d transactions.
+Estimate: 20 minutes and less than US$0.25. The fencing step sends at most %d transactions.
 Cleanup also runs after a failure, after Ctrl-C, or after %s.
 
 If the process is killed, run these commands and the one that the first step prints.
