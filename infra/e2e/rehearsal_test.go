@@ -67,7 +67,7 @@ func rehearseSuccess(r *rehearsal) {
 	if err != nil {
 		r.Error(err)
 	}
-	r.wantReport(output, "\nPASSED (rehearsal", "remains:", "check --canary")
+	r.wantReport(output, "\nPASSED (rehearsal", "may remain:", "check --canary")
 	if !regexp.MustCompile(`held +two-tables`).MatchString(output) {
 		r.Error("two-tables did not pass")
 	}

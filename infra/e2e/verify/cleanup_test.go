@@ -74,9 +74,9 @@ func (v *verification) cleanUp(ctx context.Context) error {
 		}
 	}
 	if v.mayHaveStack {
-		v.notef("remains: the code and template in the CDK's asset bucket, until you delete them")
-		v.notef("remains: a free system backup of each of the stack's tables, for 35 days")
-		v.notef("remains: the stack's CloudWatch metrics, which expire after 15 months")
+		v.notef("may remain: the code and template in the CDK's asset bucket, until you delete them")
+		v.notef("may remain: a free system backup of each of the stack's tables, for 35 days")
+		v.notef("may remain: the stack's CloudWatch metrics, which expire after 15 months")
 	}
 	return errors.Join(errs...)
 }

@@ -83,7 +83,7 @@ Estimate: 20 minutes and less than US$0.25. The fencing step sends at most %d tr
 Cleanup also runs after a failure, after Ctrl-C, or after %s.
 
 If the process is killed, run these commands and the one that the first step prints.
-One-time schedules delete themselves.
+Ignore errors about missing tables. One-time schedules delete themselves.
 `, *account, v.cfg.Region, v.target(), v.name, maxTransactions(), *timeout)
 	v.printCommand(deleteStackCommand, v.name)
 	v.printCommand(deleteTableCommand, v.name)
