@@ -66,3 +66,11 @@ func TestReadmeSnippetMatchesDeployedLines(t *testing.T) {
 		t.Errorf("the README has:\n%s\nwant:\n%s", got, want)
 	}
 }
+
+func TestExampleHasReadmeJob(t *testing.T) {
+	const example = "../../examples/go-job/refill/main.go"
+	_, code, _ := strings.Cut(read(t, example), "\n") // omit the package comment
+	if want := readme.Block(t, "../../README.md", "file: refill/main.go"); !slices.Equal(strings.Fields(code), strings.Fields(want)) {
+		t.Errorf("%s differs from the README's job:\n%s", example, want)
+	}
+}
