@@ -25,6 +25,6 @@
 // descendants, and on Linux this includes those in other sessions.
 //
 // The runner is the process that hosts the [Service]. If the runner dies on Linux, the kernel
-// kills the functions but not their descendants. On macOS, a function exits when its next
-// Runtime API call fails, or on SIGHUP if it is frozen. Other systems are not supported.
+// kills the functions but not their descendants. On macOS, a guard process kills each function's
+// process group. Other systems are not supported.
 package lambda

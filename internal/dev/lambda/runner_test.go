@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
-	"syscall"
 	"testing"
 	"time"
 
@@ -83,9 +81,6 @@ func TestFunctionsEndWithAKilledRunner(t *testing.T) {
 	runner.Wait()
 	if err != nil {
 		t.Fatal("no output from the runner:", err)
-	}
-	if runtime.GOOS != "linux" { // on macOS, a busy process first finishes its invocation
-		syscall.Kill(o.Running, syscall.SIGKILL)
 	}
 	for name, pid := range map[string]int{"running": o.Running, "frozen": o.Frozen, "idle": o.Idle} {
 		eventually(t, "the end of the "+name+" process", func() bool { return procState(pid) == "" })

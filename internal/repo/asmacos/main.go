@@ -17,11 +17,15 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// realPlatform is the file that must know the real system, because the tests start Linux executables.
-const realPlatform = "internal/dev/lambda/function.go"
+// needLinux lists the files that must see the real system.
+var needLinux = []string{
+	"internal/dev/lambda/function.go",      // the tests start Linux executables
+	"internal/toolkit/group/group_unix.go", // unlike macOS, a container may not reap orphans
+}
 
 var (
 	constraint = regexp.MustCompile(`(?m)^//go:build .*`)
@@ -59,7 +63,7 @@ func write(dir string) error {
 		switch {
 		case err != nil:
 			return err
-		case filepath.Ext(path) != ".go", filepath.Base(filepath.Dir(path)) == "asmacos":
+		case filepath.Ext(path) != ".go", filepath.Base(filepath.Dir(path)) == "asmacos", slices.Contains(needLinux, path):
 			return nil
 		case strings.HasPrefix(path, "."), strings.Contains(path, "node_modules/"), strings.Contains(path, "testdata/"):
 			return nil
@@ -87,9 +91,7 @@ func (o overlay) add(path string) error {
 	}
 
 	text := swapKernel.Replace(string(source))
-	if path != realPlatform {
-		text = comparison.ReplaceAllStringFunc(text, swapSystem.Replace)
-	}
+	text = comparison.ReplaceAllStringFunc(text, swapSystem.Replace)
 
 	switch {
 	case onLinux && !onMacOS:
