@@ -282,7 +282,7 @@ func TestUninstallPrintsHowToDeleteTable(t *testing.T) {
 		f.account.log = &log
 
 		f.check(f.uninstall())
-		for _, want := range []string{"--no-deletion-protection-enabled", "delete-table --table-name solotick --region eu-west-1"} {
+		for _, want := range []string{"--no-deletion-protection-enabled", "delete-table --table-name arn:aws:dynamodb:", ":table/solotick --region eu-west-1"} {
 			if !strings.Contains(log.String(), want) {
 				f.Errorf("the output lacks %q:\n%s", want, &log)
 			}

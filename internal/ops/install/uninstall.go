@@ -89,10 +89,12 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 		return fmt.Errorf("%w in %s", ErrNotInstalled, a)
 	}
 
+	// With the plain name, the wrong profile would delete another account's table.
+	table := a.arn("dynamodb", a.region, "table/"+installation.Name)
 	a.logf("To also delete the lock table, with every job's progress and history, run this in account %s:", a.caller.AccountID)
-	a.logf("  aws dynamodb update-table --table-name %s --no-deletion-protection-enabled --region %s", installation.Name, a.region)
-	a.logf("  aws dynamodb wait table-exists --table-name %s --region %s", installation.Name, a.region)
-	a.logf("  aws dynamodb delete-table --table-name %s --region %s", installation.Name, a.region)
+	a.logf("  aws dynamodb update-table --table-name %s --no-deletion-protection-enabled --region %s", table, a.region)
+	a.logf("  aws dynamodb wait table-exists --table-name %s --region %s", table, a.region)
+	a.logf("  aws dynamodb delete-table --table-name %s --region %s", table, a.region)
 	return nil
 }
 
