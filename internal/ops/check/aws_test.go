@@ -193,16 +193,17 @@ func (l zeroBasedLogs) TestMetricFilter(ctx context.Context, in *cloudwatchlogs.
 	out, err := l.account.TestMetricFilter(ctx, in)
 	for i := range out.Matches {
 		out.Matches[i].EventNumber--
+		out.Matches[i].EventMessage = &in.LogEventMessages[out.Matches[i].EventNumber]
 	}
 	return out, err
 }
 
-func TestFiltersRejectInvalidEventNumber(t *testing.T) {
+func TestFiltersAcceptZeroBasedEventNumbers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		services := a.services()
 		services.Logs = zeroBasedLogs{a}
-		if f := a.checkWith(services, "filters")[0]; f.Result != NotTried {
+		if f := a.checkWith(services, "filters")[0]; f.Result != Held {
 			t.Errorf("got %+v", f)
 		}
 	})

@@ -164,6 +164,10 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 	out, err := s.AWS.Logs.TestMetricFilter(ctx, &cloudwatchlogs.TestMetricFilterInput{FilterPattern: &pattern, LogEventMessages: texts})
 	if err == nil {
 		for _, m := range out.Matches {
+			// Prefer the message, because AWS's examples number the events from 0.
+			if markLines(matched, texts, aws.ToString(m.EventMessage)) {
+				continue
+			}
 			if m.EventNumber < 1 || m.EventNumber > int64(len(lines)) {
 				return nil, false, fmt.Errorf("invalid event number %d: must be between 1 and %d", m.EventNumber, len(lines))
 			}
@@ -186,6 +190,17 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 		matched[i] = f(l)
 	}
 	return matched, false, nil
+}
+
+// markLines marks each line that equals message, and reports whether it found any.
+func markLines(matched []bool, lines []string, message string) (found bool) {
+	for i, line := range lines {
+		if strings.TrimSpace(line) == strings.TrimSpace(message) {
+			matched[i] = true
+			found = true
+		}
+	}
+	return found
 }
 
 func isUnknownOperation(err error) bool {

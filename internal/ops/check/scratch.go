@@ -125,14 +125,15 @@ func (s *Stack) remove(ctx context.Context, mayExist func(name string) bool) (le
 	for _, name := range []string{permission.TestLock, permission.Data} {
 		failed("the item "+name, s.deleteItem(ctx, name))
 	}
-	if table := permission.Scratch(s.Name); mayExist(table) {
-		failed("the table "+table, s.deleteTable(ctx, table))
-	}
 	for _, j := range s.Jobs {
 		if name := s.scheduleName(j); j.Found == nil && mayExist(name) {
 			_, err := s.AWS.Scheduler.DeleteSchedule(ctx, &scheduler.DeleteScheduleInput{Name: &name})
 			failed("the schedule "+name, err)
 		}
+	}
+	// The table comes last, because waiting for it can use all the remaining time.
+	if table := permission.Scratch(s.Name); mayExist(table) {
+		failed("the table "+table, s.deleteTable(ctx, table))
 	}
 	return left
 }
