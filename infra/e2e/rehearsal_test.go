@@ -88,7 +88,7 @@ func rehearseGuards(r *rehearsal) {
 		":root cannot assume":     {"AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN="},
 		"not bootstrapped":        {"AWS_REGION=eu-west-3"},
 		"no Region":               {"AWS_REGION=", "AWS_DEFAULT_REGION="},
-		"separate endpoint":       {"AWS_ENDPOINT_URL_STS=" + *r.sandbox.root.BaseEndpoint},
+		"separate endpoint":       {"AWS_ENDPOINT_URL_S3=" + *r.sandbox.root.BaseEndpoint},
 		"-account is required":    {"ARGS=-account="},
 		"invalid -test.timeout":   {"ARGS=-test.timeout=10m"},
 		"invalid -load":           {"ARGS=-load=1h"},
@@ -145,7 +145,7 @@ func rehearseDeniedCleanup(r *rehearsal) {
 
 func rehearseFailedDeployment(r *rehearsal) {
 	r.editTemplate(`"Type": "String"`, `"Type": "SecureString"`) // CloudFormation cannot create such a parameter
-	r.wantFailure("deploy: failed", "ticks: not tried", "check: not tried")
+	r.wantFailure("deploy: failed", "failed: AWS::SSM::Parameter", "ticks: not tried", "check: not tried")
 }
 
 func rehearseMissingJobPermission(r *rehearsal) {

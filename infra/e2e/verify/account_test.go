@@ -9,6 +9,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"time"
@@ -73,7 +74,7 @@ func prepare(ctx context.Context) (*verification, error) {
 		return nil, err
 	}
 
-	commit, _ := exec.CommandContext(ctx, "git", "describe", "--always", "--dirty").Output() // fails in a source archive
+	commit, _ := exec.CommandContext(ctx, "git", "describe", "--always", "--dirty", "--exclude=*").Output() // fails in a source archive
 	return &verification{
 		name:      "solotick-verify-" + strings.ToLower(rand.Text()[:8]),
 		commit:    cmp.Or(strings.TrimSpace(string(commit)), "unknown"),
@@ -88,6 +89,9 @@ func prepare(ctx context.Context) (*verification, error) {
 
 func loadConfig(ctx context.Context) (aws.Config, error) {
 	cfg, err := config.LoadDefaultConfig(ctx)
+	if _, needsMFA := errors.AsType[config.AssumeRoleTokenProviderNotSetError](err); needsMFA {
+		return cfg, errors.New("the profile requires an MFA code: set the variables that `aws configure export-credentials --format env` prints")
+	}
 	if err != nil {
 		return cfg, fmt.Errorf("load the AWS configuration: %w", err)
 	}
@@ -97,6 +101,11 @@ func loadConfig(ctx context.Context) (aws.Config, error) {
 	cfg.APIOptions = append(cfg.APIOptions, httpclient.PlainBodies)
 
 	// With mixed endpoints, an emulator could confirm the account while AWS gets the resources.
+	for _, variable := range os.Environ() {
+		if name, value, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_ENDPOINT_URL_") && value != "" {
+			return cfg, fmt.Errorf("%s sets a separate endpoint: unset it; for a rehearsal, set only AWS_ENDPOINT_URL", name)
+		}
+	}
 	for service, endpoint := range map[string]*string{
 		"STS":            sts.NewFromConfig(cfg).Options().BaseEndpoint,
 		"DynamoDB":       dynamodb.NewFromConfig(cfg).Options().BaseEndpoint,
@@ -105,7 +114,7 @@ func loadConfig(ctx context.Context) (aws.Config, error) {
 		"Scheduler":      scheduler.NewFromConfig(cfg).Options().BaseEndpoint,
 	} {
 		if aws.ToString(endpoint) != aws.ToString(cfg.BaseEndpoint) {
-			return cfg, fmt.Errorf("%s has the separate endpoint %s: remove that setting; for a rehearsal, set only AWS_ENDPOINT_URL", service, aws.ToString(endpoint))
+			return cfg, fmt.Errorf("%s has the separate endpoint %s: remove it from the profile", service, aws.ToString(endpoint))
 		}
 	}
 	return cfg, nil

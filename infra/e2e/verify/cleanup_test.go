@@ -52,9 +52,13 @@ var errStackStuck = errors.New("CloudFormation cannot delete the stack")
 // Package check deletes its own schedules, which also delete themselves after firing.
 func (v *verification) cleanUp(ctx context.Context) error {
 	fmt.Println("Deleting the resources. This can take several minutes, and Ctrl-C does not stop it.")
+	fmt.Println("If it cannot finish, run:")
+	resources := v.resources()
+	for _, r := range resources {
+		v.printCommand(r.command, r.name)
+	}
 	wait.For(ctx, settleTime)
 
-	resources := v.resources()
 	errs := make([]error, len(resources))
 	var all sync.WaitGroup
 	for i, r := range resources {
@@ -70,7 +74,6 @@ func (v *verification) cleanUp(ctx context.Context) error {
 	for i, r := range resources {
 		if errs[i] != nil {
 			v.notef("NOT DELETED: %s %s", r.kind, r.name)
-			v.printCommand(r.command, r.name)
 		}
 	}
 	if v.mayHaveStack {
@@ -82,7 +85,8 @@ func (v *verification) cleanUp(ctx context.Context) error {
 }
 
 func isPermanent(err error) bool {
-	return errors.Is(err, errStackStuck) || awserr.HasCode(err, "AccessDenied", "AccessDeniedException", "ExpiredToken", "ExpiredTokenException")
+	return errors.Is(err, errStackStuck) || awserr.HasCode(err,
+		"AccessDenied", "AccessDeniedException", "ExpiredToken", "ExpiredTokenException", "InvalidClientTokenId", "UnrecognizedClientException")
 }
 
 func (v *verification) resources() (all []resource) {

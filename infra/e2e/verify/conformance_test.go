@@ -34,6 +34,7 @@ func (v *verification) conformance(ctx context.Context, t *testing.T) error {
 				tb.SkipNow()
 			}
 			if name, isCheck := strings.CutPrefix(tb.Name(), t.Name()+"/"); isCheck {
+				fmt.Println("checking", name)
 				ran++
 				tb.Cleanup(func() {
 					if tb.Failed() {

@@ -59,7 +59,8 @@ func (v *verification) fencing(ctx context.Context) error {
 	}
 
 	v.notef("%s per workload, with a %s lease and %d contenders; latency is median/p99 from this client", workloadTime().Round(time.Millisecond), leaseDuration, contenders)
-	v.notef("the model (docs/cost.md#fenced-writes) assumes 5 ms for a heartbeat and 15 ms for a transaction")
+	v.notef("the model (docs/cost.md#fenced-writes) assumes a round trip of 5 ms, and 10 ms more for a transaction")
+	v.notef("a heartbeat takes one round trip; a longer round trip lowers the rates and the conflicts")
 	for _, w := range workloads {
 		if err := v.measure(ctx, w); err != nil {
 			v.notef("failed: %s", w.name)
@@ -108,8 +109,8 @@ func (v *verification) acquire(ctx context.Context, client lockkit.Client, name 
 	return locks.Acquire(ctx, name, leaseDuration)
 }
 
-// measure runs a workload until its time is over or the lease is lost. A lost lease is safe, so it
-// is a measurement and not a failure.
+// measure runs a workload until its time is over or the lease is lost. Only Lease.Write promises
+// room for heartbeats, so a lease that ConditionCheck loses is a measurement and not a failure.
 func (v *verification) measure(ctx context.Context, w workload) error {
 	client := &meter{Client: v.db}
 	lease, err := v.acquire(ctx, client, w.name)
@@ -137,14 +138,17 @@ func (v *verification) measure(ctx context.Context, w workload) error {
 	if lease.Err() != nil {
 		lost = 1
 	}
-	commits := client.transactions.successes()
-	rate := float64(commits) / time.Since(began).Seconds()
+	commits, failures := client.transactions.counts()
+	rate := float64(commits) / min(time.Since(began), workloadTime()).Seconds()
 	v.notef("%s: %.0f commits a second (model: %d), %d of 1 leases lost (model: 0)", w.name, rate, w.modelRate, lost)
 	v.notef("  transactions: %s", &client.transactions)
 	v.notef("  heartbeats:   %s", &client.updates)
 
-	if commits == 0 {
-		errs = append(errs, errors.New("no transaction committed"))
+	if commits <= failures {
+		errs = append(errs, fmt.Errorf("%d transactions committed, and %d failed", commits, failures))
+	}
+	if w.useWrite {
+		errs = append(errs, lease.Err())
 	}
 	return errors.Join(errs...)
 }
@@ -188,9 +192,18 @@ func (v *verification) contend(ctx context.Context, holder *lockkit.Lease, activ
 		return err
 	}
 
-	for ; active(); wait.For(ctx, 500*time.Millisecond) {
+	// Conflicts prove nothing, so continue until the contender has found the lock held.
+	for rejected := false; active() || !rejected; {
+		if !wait.For(ctx, 500*time.Millisecond) {
+			return ctx.Err()
+		}
+
 		lease, err := locks.TryAcquire(ctx, holder.Name(), leaseDuration)
-		if errors.Is(err, lockkit.ErrHeld) || lockkit.IsTransient(err) {
+		if errors.Is(err, lockkit.ErrHeld) {
+			rejected = true
+			continue
+		}
+		if lockkit.IsTransient(err) {
 			continue
 		}
 		if err != nil {

@@ -127,7 +127,9 @@ func poll(ctx context.Context, limit time.Duration, try func(context.Context) (d
 
 	var printed time.Time
 	for delay := time.Second; ; delay = min(delay+time.Second, 10*time.Second) {
-		done, err := try(ctx)
+		attempt, cancel := context.WithTimeout(ctx, time.Minute)
+		done, err := try(attempt)
+		cancel()
 		if done {
 			return err
 		}

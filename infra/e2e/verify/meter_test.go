@@ -71,10 +71,10 @@ func (s *samples) reset() {
 	s.failures = 0
 }
 
-func (s *samples) successes() int {
+func (s *samples) counts() (successes, failures int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.latencies)
+	return len(s.latencies), s.failures
 }
 
 func (s *samples) String() string {

@@ -51,15 +51,39 @@ func (v *verification) deploy(ctx context.Context) error {
 	cmd.Env = append(os.Environ(), "AWS_REGION="+v.cfg.Region)
 	if v.isRehearsal() { // the endpoint may come from a profile
 		cmd.Env = append(cmd.Env, "AWS_ENDPOINT_URL="+*v.cfg.BaseEndpoint)
+	} else {
+		cmd.Env = append(cmd.Env, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true")
 	}
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
 
 	v.mayHaveStack = true
 	if err := cmd.Run(); err != nil {
+		v.noteFailedResource(ctx)
 		return fmt.Errorf("cdk deploy: %w", err)
 	}
 	return v.awaitManifest(ctx, v.cfg)
+}
+
+// noteFailedResource reports the first resource that failed, if the stack's events are readable.
+func (v *verification) noteFailedResource(ctx context.Context) {
+	var first string
+	in := &cloudformation.DescribeStackEventsInput{StackName: &v.name}
+	for pages := cloudformation.NewDescribeStackEventsPaginator(v.stacks, in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return
+		}
+		for _, event := range page.StackEvents { // newest first
+			if event.ResourceStatus == stacktypes.ResourceStatusCreateFailed {
+				first = aws.ToString(event.ResourceType) + " " + aws.ToString(event.LogicalResourceId)
+			}
+		}
+	}
+
+	if first != "" {
+		v.notef("failed: %s", first)
+	}
 }
 
 // awaitManifest waits until the given credentials can read the whole manifest.
@@ -135,8 +159,9 @@ func (v *verification) check(ctx context.Context) error {
 		report.Add(f)
 		fmt.Printf("%-9s %-12s %-14s %s\n", f.Result, f.Check, f.Job, f.Text())
 	})
-	for _, warning := range warnings {
-		fmt.Println(warning)
+	if len(warnings) > 0 {
+		fmt.Println(strings.Join(warnings, "\n"))
+		v.notef("%d temporary resources were left for the cleanup, or to delete themselves", len(warnings))
 	}
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/functions/orders"
 	"github.com/solotick/solotick/internal/ops/invocation"
@@ -25,6 +27,8 @@ import (
 // tickTimeout covers Scheduler's delay of up to a minute, Lambda's retries while a new role
 // propagates, and the next regular tick, in case the index did not yet show the order.
 const tickTimeout = 8 * time.Minute
+
+var errDeadLetter = errors.New("a tick failed every attempt")
 
 // ticks completes a tick of each enabled job. Both jobs make a fenced write with their own role.
 func (v *verification) ticks(ctx context.Context) error {
@@ -43,6 +47,9 @@ func (v *verification) ticks(ctx context.Context) error {
 
 	if err := v.sweepOrder(ctx, sweeper, variables["SOLOTICK_ORDERS_TABLE"]); err != nil {
 		v.notef("failed: %s", sweeper.Spec.Name)
+		if errors.Is(v.checkDeadLetters(ctx, sweeper.Undelivered), errDeadLetter) {
+			v.notef("Scheduler could not deliver a tick")
+		}
 		return err
 	}
 	v.notef("%s completed a tick from EventBridge Scheduler, and closed an order once", sweeper.Spec.Name)
@@ -52,7 +59,34 @@ func (v *verification) ticks(ctx context.Context) error {
 		return err
 	}
 	v.notef("%s completed a manual tick, and wrote its report", reporter.Spec.Name)
+
+	if err := v.awaitHistory(ctx, reporter); err != nil {
+		v.notef("failed: observer")
+		return err
+	}
+	v.notef("the observer recorded that run in the history")
 	return nil
+}
+
+func (v *verification) awaitHistory(ctx context.Context, j manifest.Job) error {
+	table := v.manifest.Table
+	store, err := history.New(v.db, history.Config{Table: table.Name, PartitionKey: table.PartitionKey, SortKey: table.SortKey})
+	if err != nil {
+		return err
+	}
+
+	return poll(ctx, propagationTimeout, func(ctx context.Context) (bool, error) {
+		entries, err := store.List(ctx, j.Spec.Name, history.Query{})
+		if err != nil {
+			return false, err
+		}
+		for _, entry := range entries {
+			if _, ended := entry.Detail.(events.RunEnded); ended {
+				return true, nil
+			}
+		}
+		return false, fmt.Errorf("the history has no run of %s", j.Spec.Name)
+	})
 }
 
 // sweepOrder places an overdue order, and waits for a scheduled run to close it.
@@ -71,8 +105,8 @@ func (v *verification) sweepOrder(ctx context.Context, j manifest.Job, table str
 		return err
 	}
 	return poll(ctx, tickTimeout, func(ctx context.Context) (bool, error) {
-		if err := v.checkDeadLetters(ctx, j); err != nil {
-			return true, err
+		if err := v.checkDeadLetters(ctx, j.Failed); err != nil {
+			return errors.Is(err, errDeadLetter), err
 		}
 
 		item, err := v.read(ctx, table, orders.Key(id))
@@ -116,14 +150,14 @@ func (v *verification) scheduleTick(ctx context.Context, j manifest.Job) error {
 	return err
 }
 
-// checkDeadLetters returns the failure of a tick that has used all of Lambda's retries.
-func (v *verification) checkDeadLetters(ctx context.Context, j manifest.Job) error {
-	out, err := sqs.NewFromConfig(v.cfg).ReceiveMessage(ctx, &sqs.ReceiveMessageInput{QueueUrl: &j.Failed, WaitTimeSeconds: 1})
+// checkDeadLetters returns a queue's next message as an error.
+func (v *verification) checkDeadLetters(ctx context.Context, queue string) error {
+	out, err := sqs.NewFromConfig(v.cfg).ReceiveMessage(ctx, &sqs.ReceiveMessageInput{QueueUrl: &queue, WaitTimeSeconds: 1})
 	if err != nil {
 		return err
 	}
 	if len(out.Messages) > 0 {
-		return fmt.Errorf("%s failed every attempt: %s", j.Spec.Name, *out.Messages[0].Body)
+		return fmt.Errorf("%w: %s", errDeadLetter, *out.Messages[0].Body)
 	}
 	return nil
 }
