@@ -164,7 +164,7 @@ func (f *finder) selects(fn *Function) bool { return fn.Adopted || fn.Incomplete
 // if it has a trigger, if it is an unmonitored job with After, or if the query has Names.
 func (f *finder) inResult(fn *Function) bool {
 	scheduled := fn.Triggers != nil || fn.encrypted != nil
-	neverStarted := fn.unmonitored && fn.Config.Settings.After != ""
+	neverStarted := fn.unmonitored() && fn.Config.Settings.After != ""
 	requested := f.selects(fn) && (scheduled || neverStarted || len(f.Names) > 0)
 	return fn.Adopted || fn.Partial || requested
 }

@@ -58,7 +58,7 @@ type Function struct {
 	Partial bool
 
 	problems        []Problem
-	unmonitored     bool     // the function is Managed, and [locksWithoutBus]
+	withoutBus      bool     // see [locksWithoutBus]
 	badSpec         string   // why SOLOTICK_SPEC is invalid
 	badVariables    []string // the names of the other invalid variables
 	after           dependency
@@ -209,6 +209,7 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 		return
 	}
 	f.readSettings(env.Variables)
+	f.withoutBus = locksWithoutBus(env.Variables)
 	if f.Go {
 		f.Adopted = true
 		if env.Variables[runapi.FenceVariable] != "" {
@@ -218,7 +219,6 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 	}
 	script := env.Variables[describe.WrapperVariable]
 	f.classify(script, env.Variables["SOLOTICK_LOCK_TABLE"])
-	f.unmonitored = f.Managed && locksWithoutBus(env.Variables)
 	f.checkWrapper(script)
 	f.checkLayers(script, len(layers))
 }

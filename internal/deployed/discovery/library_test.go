@@ -52,7 +52,7 @@ func TestOwnLockTableWarnsWithoutEventBus(t *testing.T) {
 		"Start":                               {named, []string{own}, true},
 		"wrapper":                             {"", []string{own, "AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick"}, true},
 		"Start with the installation's table": {named, []string{shared}, true},
-		"Wrap with the installation's table":  {"{}", []string{shared}, false}, // it keeps its lock
+		"Wrap with the installation's table":  {"{}", []string{shared}, true},
 		"stack's job with overrides":          {`{"lease": "5s"}`, []string{own, "SOLOTICK_EVENT_BUS=jobs"}, false},
 		"plain lock":                          {"", []string{own}, false},
 	} {

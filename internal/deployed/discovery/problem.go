@@ -41,13 +41,16 @@ func (f *Function) lastProblem() *Problem { return &f.problems[len(f.problems)-1
 // weakens locking. A problem's text can quote the value of a solotick environment variable, so the
 // observer uses [AdoptedJob.Problem] instead. A managed function has at most a warning that it is not monitored.
 func (f *Function) Problems() []Problem {
-	if f.unmonitored {
+	if f.unmonitored() {
 		return []Problem{{Code: "settings", Text: unmonitoredWarning, Warning: true}}
 	}
 	if f.Managed {
 		return nil
 	}
 	all := slices.Clone(f.problems)
+	if f.Adopted && f.withoutBus {
+		all = append(all, Problem{Code: "settings", Text: noHistoryWarning, Warning: true})
+	}
 	if f.Partial {
 		all = append(all, Problem{Code: "schedule", Warning: true, Text: "some of its schedules were not read, because there are too many: pass the function's name to read them all"})
 	}

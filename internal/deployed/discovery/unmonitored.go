@@ -12,7 +12,15 @@ import (
 
 // unmonitoredWarning describes a managed function that [locksWithoutBus].
 const unmonitoredWarning = "the installation does not monitor it or alert on its failures, because it sets " + trigger.TableVariable +
-	", which moves the job's own lock; removing the variable moves the lock again, so completed ticks can run again"
+	", which moves the job's own lock; if that is intended, as for a SingletonJob with its own alarms, keep the variable: " +
+	"removing it moves the lock again, so completed ticks can run again"
+
+// noHistoryWarning describes an adopted function that [locksWithoutBus]. The observer still checks its lock.
+const noHistoryWarning = "it records no history and its missed ticks can go unreported, because " + trigger.TableVariable +
+	" turns off the default event bus: set SOLOTICK_EVENT_BUS to " + trigger.DefaultResource
+
+// unmonitored reports whether the function gets the [unmonitoredWarning].
+func (f *Function) unmonitored() bool { return f.Managed && f.withoutBus }
 
 // locksWithoutBus reports whether a job's variables name a lock table, but no event bus. A stack that
 // monitors its jobs sets both, so the table may have been meant only for lockkit.NewFromEnv.
