@@ -43,7 +43,7 @@ scan costs at most 128 read units.`,
 			if err != nil {
 				return err
 			}
-			all, missing, err := status.Read(cmd.Context(), client, jobs)
+			all, warnings, err := status.Read(cmd.Context(), client, jobs)
 			if err != nil {
 				return err
 			}
@@ -53,8 +53,11 @@ scan costs at most 128 read units.`,
 				activity = all[0].Activity()
 			}
 			t.warnOfProblems(client, activity)
-			for _, m := range missing {
-				t.warn(m)
+			if t.table != "" {
+				warnings = append(warnings, status.ScheduleWarnings(all)...)
+			}
+			for _, text := range warnings {
+				t.warn(text)
 			}
 
 			unhealthy := status.Unhealthy(all)

@@ -76,10 +76,10 @@ func TestUIOmitsUnknownLanguage(t *testing.T) {
 	})
 }
 
-func TestTableListWarnsThatSchedulesAreUnknown(t *testing.T) {
+func TestTableStatusWarnsThatSchedulesAreUnknown(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
-		wantWarnings := func(want int) {
-			out := s.Want(exitOK, "--table solotick status --check")
+		wantWarnings := func(command string, want int) {
+			out := s.Want(exitOK, command)
 			if got := strings.Count(out.Stderr, "schedules are unknown"); got != want {
 				s.Errorf("got %d warnings, want %d:\n%s", got, want, out)
 			}
@@ -88,12 +88,17 @@ func TestTableListWarnsThatSchedulesAreUnknown(t *testing.T) {
 		lease, err := s.Locks.Acquire(s.Context(), "customer", time.Minute)
 		s.Must(err)
 		s.Must(lease.Release(s.Context()))
-		wantWarnings(0)
+		wantWarnings("--table solotick status --check", 0)
+		wantWarnings("--table solotick status customer --check", 0)
 
 		s.Deploy(&simulation.Function{Name: "export", Schedule: simulation.Hourly})
 		s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
 		s.Until(nightMinute(5))
 		s.DeleteTrigger("report")
-		wantWarnings(1)
+		wantWarnings("--table solotick status --check", 1)
+
+		_, jobs := s.Client("export")
+		wantWarnings("--table solotick status --check "+jobs[0].Spec.Name, 1)
+		wantWarnings("status export", 0)
 	})
 }
