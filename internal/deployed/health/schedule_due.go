@@ -47,7 +47,8 @@ func (m MissedTicks) Newest(limit int) (all []time.Time) {
 }
 
 // Overrun returns how long the job's last run took, and the time from its due time to the next one. It reports
-// false unless the run took longer, and the job loses the ticks that cannot get the lock.
+// false unless the run took longer, and the job loses the ticks that cannot get the lock. It also reports false if
+// a later tick has left the lock free, because the overrun cannot explain that.
 func (r Report) Overrun() (took, interval time.Duration, found bool) {
 	run := r.Lock.Prev
 	if run == nil || run.Tick.IsZero() || r.times == nil || r.Disabled || !tracksMissed(r.job) {
@@ -55,6 +56,11 @@ func (r Report) Overrun() (took, interval time.Duration, found bool) {
 	}
 
 	times := r.times.Schedule.From(run.Tick)
+	nextRunLate := r.at.Sub(times.Next(run.Ended)) > lateRule
+	if nextRunLate && !r.Lock.Held() {
+		return 0, 0, false
+	}
+
 	interval = times.Next(run.Tick).Sub(times.Last(run.Tick))
 	took = run.Ended.Sub(run.Started)
 	return took, interval, interval > 0 && took > interval

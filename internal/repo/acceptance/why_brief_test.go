@@ -238,3 +238,18 @@ func TestWhyNamesOverrunBeforeReruns(t *testing.T) {
 		}
 	})
 }
+
+func TestWhyOmitsOverrunOnceLockStaysFree(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Schedule: "cron(0/5 * * * ? *)", Timeout: 15 * time.Minute})
+		s.Until(nightMinute(2))
+		s.Edit(func() { f.Takes = 6 * time.Minute })
+		s.Until(nightMinute(6))
+		s.Edit(func() { f.Crashes = true })
+		s.Until(nightMinute(120))
+
+		if out := s.Want(exitFailed, "why report", "aws logs tail"); strings.Contains(out.Stdout, "longer than its interval") {
+			s.Error(out)
+		}
+	})
+}
