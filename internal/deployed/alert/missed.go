@@ -77,6 +77,16 @@ func (r Record) withMissed(o Observation, before State, now time.Time) Record {
 	return r
 }
 
+// withFirstTicks makes a recovery mention the ticks that only `solotick why` reports. The before argument is the job's
+// last reported state.
+func (r Record) withFirstTicks(o Observation, before State) Record {
+	recovers := before != Healthy && r.State == Healthy
+	if recovers && o.FirstTicksInDoubt() {
+		r.Reason += "; ticks before its first completed tick may be lost, as `solotick why` explains"
+	}
+	return r
+}
+
 // noticesOfMissed returns a notice for the first entry of missed ticks, and for each later entry that makes the job
 // unhealthy. The first notice's text sums up all ranges. The ranges must come from o, and must not be empty.
 func (r Record) noticesOfMissed(o Observation, ranges []health.MissedTicks) []notice {

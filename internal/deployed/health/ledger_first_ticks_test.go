@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
 )
 
 func TestFirstPeriodEndsOnlyWithFirstCompletion(t *testing.T) {
@@ -29,5 +30,21 @@ func TestFirstPeriodEndsOnlyWithFirstCompletion(t *testing.T) {
 		if got := c.period.endsWith(e, Records{}); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestUnprovenTicksOmitRerunThatOldObserverRecorded(t *testing.T) {
+	lost, rerun, now := clockAt(1).UnixMilli(), clockAt(2).UnixMilli(), clockAt(3)
+	stored := EncodedLedger{
+		Record: marshal(ledger{Unproven: []storedRange{
+			{First: lost, Last: lost, Passed: now.UnixMilli()},
+			{First: rerun, Last: rerun, Passed: now.UnixMilli()},
+		}}),
+		Released: marshal(ledger{Completed: []int64{rerun}}),
+	}
+
+	l := readLedger(stored, history.Watched{}, true, now)
+	if got := l.unprovenTicks(); len(got) != 1 || got[0].due.UnixMilli() != lost {
+		t.Errorf("got %v, want only the first tick", got)
 	}
 }

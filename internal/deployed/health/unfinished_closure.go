@@ -186,6 +186,10 @@ func (r Report) CheckClose(first, last time.Time) error {
 	if r.job.CatchesUp() && includesUncompleted {
 		return ErrUseSkip
 	}
+	if span, found := r.UntrackedSpan(); found && c.hides(span) {
+		return nil
+	}
+
 	// Apply the closure to a copy of the report, and see whether anything changes.
 	closed := r.withClosures(append(slices.Clip(r.Closures), c))
 	same := func(a, b Entry) bool { return a.Kind == b.Kind && a.Count == b.Count && a.First.Equal(b.First) }

@@ -135,7 +135,7 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 	// Update the recorded ticks from the lock item, and withhold those that may only be late.
 	l.restoreSkipped(r.Lock, r.watched, r.at)
 	awaitsEvent := l.applyLock(r.Lock, r.watched, r.Done, r.at)
-	r.unproven = l.unprovenTicks(r.at)
+	r.unproven = l.unprovenTicks()
 	recorded := len(l.ticks)
 	l.ticks = slices.DeleteFunc(l.ticks, r.mayBeLate)
 	withheld := len(l.ticks) < recorded

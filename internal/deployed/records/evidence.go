@@ -65,7 +65,7 @@ func (s *Store) read(ctx context.Context, in health.Input, withLedger bool) *hea
 	}
 	in.Evidence = e
 	r = health.Assess(in)
-	if r.NeedsAttention() || len(r.WithUnprovenTicks().Unfinished().Entries) > 0 {
+	if r.NeedsAttention() || len(r.Unfinished().Entries) > 0 || r.FirstTicksInDoubt() {
 		e.Closures, closuresErr = s.Closures(ctx, job)
 	}
 	e.MissedUnread = cmp.Or(ledgerErr, closuresErr)

@@ -7,19 +7,50 @@ import (
 	"github.com/solotick/solotick/internal/deployed/health"
 )
 
-// checkFirstTicks returns the [unprovenSteps] as the advice, if the job needs nothing else.
+// checkFirstTicks returns the [firstTicksSteps] as the advice, if the job needs nothing else.
 func checkFirstTicks(f *Facts, _ story) []Step {
 	if !jobNeedsNothing(f) {
 		return nil
 	}
-	return unprovenSteps(f)
+	return firstTicksSteps(f)
+}
+
+// firstTicksSteps returns the steps for the ticks that a new job may have lost, but does not list as missed.
+func firstTicksSteps(f *Facts) []Step {
+	if !f.Latest || f.Lost != "" || f.LogCommand == nil {
+		return nil
+	}
+	return append(untrackedSteps(f), unprovenSteps(f)...)
+}
+
+// untrackedSteps returns the steps for [health.Report.UntrackedSpan]. They include no rerun, because only the log
+// shows the ticks.
+func untrackedSteps(f *Facts) []Step {
+	span, found := f.Health.UntrackedSpan()
+	if !found {
+		return nil
+	}
+
+	text := fmt.Sprintf("Ticks from %s to %s may be lost: the new job recorded no run, and then its trigger was disabled, bypassed or edited. "+
+		"Check the log first, and rerun only the missing work, with `run --force --tick TIME`:", f.words.Tick(span.First), f.words.Tick(span.Last))
+	log := Command{line: f.LogCommand("", span.First)}
+	steps := []Step{log.introduce(text)}
+	if !f.allWork.Empty() { // closing the span would also close the listed ticks in it
+		return steps
+	}
+
+	return append(steps, closeCommand(f, span).introduce("Then close that span:"))
+}
+
+func closeCommand(f *Facts, entry health.Entry) Command {
+	return Command{line: f.command("progress", entry.CloseFlags()...).line, effect: declines}
 }
 
 // unprovenSteps returns the steps for [health.Report.UnprovenTicks]. The log comes first, so that a script which
 // runs the main command repeats no work.
 func unprovenSteps(f *Facts) []Step {
 	entries := f.Health.UnprovenTicks()
-	if len(entries) == 0 || !f.Latest || f.Lost != "" || f.LogCommand == nil {
+	if len(entries) == 0 {
 		return nil
 	}
 
@@ -29,10 +60,9 @@ func unprovenSteps(f *Facts) []Step {
 
 	for _, entry := range entries {
 		rerun := entrySteps(f, entry)[0].Command
-		closure := Command{line: f.command("progress", entry.CloseFlags()...).line, effect: declines}
 		steps = append(steps,
 			rerun.introduce("If the log shows that the work is missing, and the handler reads the event's time, rerun that work:"),
-			closure.introduce("Otherwise, close the entry:"),
+			closeCommand(f, entry).introduce("Otherwise, close the entry:"),
 		)
 	}
 	return steps
