@@ -1,0 +1,14 @@
+//go:build adoption
+
+package adoption
+
+import (
+	"testing"
+
+	"github.com/solotick/solotick/internal/repo/awsenv"
+)
+
+func TestMain(m *testing.M) {
+	awsenv.ClearLocal()
+	m.Run()
+}

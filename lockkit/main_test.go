@@ -1,0 +1,12 @@
+package lockkit_test
+
+import (
+	"testing"
+
+	"github.com/solotick/solotick/internal/repo/awsenv"
+)
+
+func TestMain(m *testing.M) {
+	awsenv.ClearLocal()
+	m.Run()
+}
