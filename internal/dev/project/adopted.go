@@ -278,6 +278,10 @@ func guaranteeNotes(name string, a *Adopted, advice string, preview bool) []stri
 	if g == trigger.OncePerTick || a.Trigger.InputErr != nil || a.Trigger.Observer {
 		return nil
 	}
+	if a.Trigger.Source().EscapesTick() {
+		return []string{name + ": warning: the input has no tick, because " + trigger.EscapedTickAdvice + "."}
+	}
+
 	weak := name + ": runs do not overlap, but a duplicate delivery runs again, because the input has no tick."
 	risk := "a schedule with a constant input runs without the lock"
 	if stuck {
