@@ -38,7 +38,7 @@ func newUser(t *testing.T, env []string) *user {
 	t.Helper()
 	bin := t.TempDir()
 	u := &user{T: t, dir: t.TempDir()}
-	others := regexp.MustCompile(`^(AWS_|DYNAMODB_|GIT_CONFIG_|MAKE|MFLAGS|ARGS=)`) // set by the emulator and by make
+	others := regexp.MustCompile(`^(AWS_|DYNAMODB_|SOLOTICK_|GIT_CONFIG_|MAKE|MFLAGS|ARGS=)`) // set by the emulator, the developer and make
 	u.env = slices.DeleteFunc(os.Environ(), others.MatchString)
 	u.env = append(u.env, "GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"), "GOFLAGS=-modcacherw", "CDK_DISABLE_CLI_TELEMETRY=true")
 	u.env = append(u.env, "AWS_ACCESS_KEY_ID=local", "AWS_SECRET_ACCESS_KEY=local", "AWS_EC2_METADATA_DISABLED=true", "CDK_NOTICES=false", "CDK_DISABLE_VERSION_CHECK=1")
