@@ -35,6 +35,13 @@ func checkOut(t *testing.T, release string) string {
 	return dir
 }
 
+// compileIn runs go build or go test -c in dir. With -trimpath, Go's build cache serves a release
+// even though each checkout has a new path. Without cgo, the build shares its dependencies with the builds for Lambda.
+func compileIn(t *testing.T, dir, command string, args ...string) {
+	t.Helper()
+	output(t, dir, "env", append([]string{"CGO_ENABLED=0", "go", command, "-trimpath"}, args...)...)
+}
+
 func TestEveryRecordedReleaseIsListed(t *testing.T) {
 	recorded, err := os.ReadDir("testdata")
 	if err != nil {

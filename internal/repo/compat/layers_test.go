@@ -36,7 +36,7 @@ func buildLayer(t *testing.T, name, source string) layer {
 		t.Fatal(err)
 	}
 	l := layer{name: name, wrapper: filepath.Join(t.TempDir(), "solotick"), client: client}
-	output(t, source, "go", "build", "-o", l.wrapper, "./cmd/solotick-wrapper")
+	compileIn(t, source, "build", "-o", l.wrapper, "./cmd/solotick-wrapper")
 	return l
 }
 
@@ -163,7 +163,9 @@ func finishInterruptedIn(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-vet=off", "-tags", "compat", "-run", "TestCompatibleWithReleases/current/interrupted")
+
+	compileIn(t, pkg, "test", "-c", "-vet=off", "-tags", "compat", "-o", "released")
+	cmd := exec.CommandContext(t.Context(), filepath.Join(pkg, "released"), "-test.v", "-test.run", "TestCompatibleWithReleases/current/interrupted")
 	cmd.Dir = pkg
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS: TestCompatibleWithReleases/current/interrupted.json/") {
 		t.Errorf("%v: %s", err, out)

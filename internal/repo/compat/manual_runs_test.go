@@ -26,7 +26,7 @@ const manualEventRelease = "36a2b87e"
 // A handler can derive a window or a key from any field of its event. This test needs the Git history.
 func TestManualRunsSendReleasedEvents(t *testing.T) {
 	source := checkOut(t, manualEventRelease)
-	output(t, source, "go", "build", "-o", "released", "./cmd/solotick")
+	compileIn(t, source, "build", "-o", "released", "./cmd/solotick")
 	released := filepath.Join(source, "released")
 	current := build(t)
 

@@ -26,6 +26,11 @@ func TestOutageReportSurvivesReleasedObserver(t *testing.T) {
 	}
 
 	const onlyDueTick = "1 tick was due while the trigger was off, and did not complete: 2000-01-03T05:00:00Z"
+	duringEdit := onlyDueTick
+	if release == "36a2b87e" || release == "cdc0d416" { // these observers do not record the edit
+		duringEdit = "omit any tick that was not due"
+	}
+
 	for name, c := range map[string]struct {
 		schedule string
 		act      func(*simulation.Installation, *simulation.Function, int)
@@ -34,7 +39,7 @@ func TestOutageReportSurvivesReleasedObserver(t *testing.T) {
 	}{
 		"before an edit":  {simulation.Nightly, edit, 5, 135, onlyDueTick},
 		"after an edit":   {simulation.Nightly, edit, 155, 205, onlyDueTick},
-		"during an edit":  {simulation.Nightly, edit, 5, 205, "omit any tick that was not due"},
+		"during an edit":  {simulation.Nightly, edit, 5, 205, duringEdit},
 		"during a bypass": {simulation.Hourly, rollBack, 5, 205, "may not have run: 2000-01-03T04:00:00Z;"},
 	} {
 		t.Run(name, func(t *testing.T) {

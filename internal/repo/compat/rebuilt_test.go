@@ -106,7 +106,7 @@ func TestReleasedObserverContinuesRebuiltJob(t *testing.T) {
 func continueUnder(t *testing.T, release, job string) {
 	t.Helper()
 	dir := checkOut(t, release)
-	output(t, dir, "go", "build", "-o", "observer", "./cmd/observer")
+	compileIn(t, dir, "build", "-o", "observer", "./cmd/observer")
 
 	s := &releasedStack{T: t, db: dynamotest.New(), account: accounttest.New(), job: make(chan []byte, 100), observer: make(chan []byte, 100), completed: make(chan struct{})}
 	if err := dynamotest.CreateTable(t.Context(), s.db.Client(), "locks", "pk", "sk"); err != nil {

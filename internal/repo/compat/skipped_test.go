@@ -67,7 +67,7 @@ func TestReleasesDoNotForceRetryOfSkippedItems(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "cmd", "receiver.go"), []byte(receiver), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		output(t, dir, "go", "build", "-o", "receiver", "./cmd")
+		compileIn(t, dir, "build", "-o", "receiver", "./cmd")
 		for reader, want := range map[string]string{"library": "forced false", "wrapper": "forced false once per tick rule/nightly"} {
 			got := strings.Split(string(output(t, dir, filepath.Join(dir, "receiver"), append([]string{reader}, inputs[reader]...)...)), "\n")
 			// The resend shows that the receiver can report a forced tick.

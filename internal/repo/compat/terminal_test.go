@@ -118,12 +118,13 @@ func kinds(v any) any {
 // build compiles the current CLI and returns its path.
 func build(t *testing.T) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "solotick")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/solotick")
-	cmd.Dir = library.dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	// With a constant path, Go links the CLI once instead of once for each release.
+	program, err := filepath.Abs(filepath.Join(library.dir, "build", "compat", "solotick"))
+	if err != nil {
+		t.Fatal(err)
 	}
+
+	output(t, library.dir, "go", "build", "-o", program, "./cmd/solotick")
 	return program
 }
 

@@ -138,6 +138,6 @@ func testWithRelease(t *testing.T, release, source string) {
 			"module "+module+"/released\nrequire "+module+" v0.0.0\nreplace "+module+" => "+root)
 	}
 	must(os.WriteFile(filepath.Join(dir, "mixed_test.go"), []byte(source), 0o600))
-	output(t, dir, "go", "test", "-vet=off", "-c", "-o", "mixed", ".")
+	compileIn(t, dir, "test", "-vet=off", "-c", "-o", "mixed", ".")
 	output(t, dir, "sh", "-c", "./mixed >&2")
 }
