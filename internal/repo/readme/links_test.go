@@ -42,7 +42,7 @@ func TestReleasedLinksResolve(t *testing.T) {
 			alarm-blocked alarm-dead-letters alarm-failed alarm-history alarm-lost alarm-observer alarm-overdue alarm-undelivered
 			alert-bypasses-the-lock alert-closed alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
 			alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-off alert-overdue alert-recovered
-			alert-skipped-items alert-test lock-table-outage repair-a-lock restore-the-table unblock-a-job`,
+			alert-skipped-items alert-still-paused alert-test lock-table-outage repair-a-lock restore-the-table unblock-a-job`,
 		"architecture.md": "lock-item",
 		"deploy.md":       "permissions",
 		"guarantees.md":   "catch-up fencing triggers",
