@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -90,8 +91,9 @@ func TestStagingExamplePublishesEveryRowAfterKillAndError(t *testing.T) {
 func TestStagingExamplePublishesWholeListAfterRetryOfPartitions(t *testing.T) {
 	t.Parallel()
 	j, db, env := newStagingJob(t)
-	const script = `set -e
-first=$(date -u -d '2 minutes ago' +%FT%H:%M:00Z)
+	first := time.Now().UTC().Add(-2 * time.Minute).Truncate(time.Minute)
+	script := `set -e
+first=` + first.Format(time.RFC3339) + `
 solotick run staging --tick "$first"
 python -c 'import os, urllib.request; urllib.request.urlopen(os.environ["SUPPLIER_URL"], b"")'
 solotick run staging --tick now

@@ -17,3 +17,11 @@ func TestParseFingerprintRestoresSchedule(t *testing.T) {
 		}
 	}
 }
+
+// A job and its observer can be built with different Go versions, which quote and encode text differently.
+func TestFingerprintKeepsEveryByte(t *testing.T) {
+	j := JobEntry{Schedule: "cron(0 4 * * ? *)", TimeZone: "Zürich\U0001FAE9\xff"}
+	if got, want := j.Fingerprint(), "cron(0 4 * * ? *) Zürich\U0001FAE9\xff"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

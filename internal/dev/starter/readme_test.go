@@ -68,7 +68,7 @@ func (u *user) behindProxy() *user {
 	proxy := httptest.NewServer(http.NotFoundHandler())
 	proxy.Close()
 
-	env := append(slices.Clip(u.env), "HTTP_PROXY="+proxy.URL, "http_proxy="+proxy.URL)
+	env := append(slices.Clip(u.env), "HTTP_PROXY="+proxy.URL, "http_proxy="+proxy.URL, "NO_PROXY=", "no_proxy=")
 	return &user{T: u.T, dir: u.dir, env: env}
 }
 
