@@ -103,7 +103,7 @@ type yearTick struct {
 func (j *yearJob) isLong() bool  { return j.function.Spec == yearLongSpec }
 func (j *yearJob) isPlain() bool { return !j.catchesUp }
 
-// work is the job's handler. It fails 3% of the first attempts, which start in the first minute of a step.
+// work is the job's handler. It fails 3% of the first attempts, which start in the first minute of their tick.
 // A new job has no such failures, because a job without a completed tick pages without waiting for retries.
 func (j *yearJob) work(_ context.Context, run *singleton.Run) error {
 	j.mu.Lock()
@@ -111,7 +111,8 @@ func (j *yearJob) work(_ context.Context, run *singleton.Run) error {
 	if j.failure != nil {
 		return j.failure
 	}
-	firstAttempt := time.Now().Minute()%10 == 0
+	oldTick := run != nil && time.Since(run.Tick) >= yearStep // an operator's rerun can start in any minute
+	firstAttempt := time.Now().Minute()%10 == 0 && !oldTick
 	if firstAttempt && j.completed && j.random.IntN(100) < 3 {
 		return simulation.ErrDown
 	}
