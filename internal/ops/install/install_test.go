@@ -15,6 +15,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	stacktypes "github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	iamtypes "github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
@@ -280,9 +281,10 @@ func TestUninstallPrintsHowToDeleteTable(t *testing.T) {
 		f.check(f.install(f.Context(), Options{}))
 		var log strings.Builder
 		f.account.log = &log
+		f.account.tables = dynamodb.New(f.account.tables.Options(), func(o *dynamodb.Options) { o.BaseEndpoint = new("http://127.0.0.1") })
 
 		f.check(f.uninstall())
-		for _, want := range []string{"--no-deletion-protection-enabled", "delete-table --table-name arn:aws:dynamodb:", ":table/solotick --region eu-west-1"} {
+		for _, want := range []string{"--no-deletion-protection-enabled", "delete-table --table-name arn:aws:dynamodb:", ":table/solotick --region eu-west-1 --endpoint-url http://127.0.0.1"} {
 			if !strings.Contains(log.String(), want) {
 				f.Errorf("the output lacks %q:\n%s", want, &log)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/shell"
 )
 
 // ErrNotInstalled reports that the installation does not exist.
@@ -89,13 +90,23 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 		return fmt.Errorf("%w in %s", ErrNotInstalled, a)
 	}
 
+	a.logTableDeletion()
+	return nil
+}
+
+// logTableDeletion prints the commands that delete the lock table.
+func (a *Account) logTableDeletion() {
 	// With the plain name, the wrong profile would delete another account's table.
 	table := a.arn("dynamodb", a.region, "table/"+installation.Name)
+	target := shell.Line("--table-name", table, "--region", a.region)
+	if endpoint := a.tables.Options().BaseEndpoint; endpoint != nil {
+		target += " " + shell.Line("--endpoint-url", *endpoint)
+	}
+
 	a.logf("To also delete the lock table, with every job's progress and history, run this in account %s:", a.caller.AccountID)
-	a.logf("  aws dynamodb update-table --table-name %s --no-deletion-protection-enabled --region %s", table, a.region)
-	a.logf("  aws dynamodb wait table-exists --table-name %s --region %s", table, a.region)
-	a.logf("  aws dynamodb delete-table --table-name %s --region %s", table, a.region)
-	return nil
+	a.logf("  aws dynamodb update-table %s --no-deletion-protection-enabled", target)
+	a.logf("  aws dynamodb wait table-exists %s", target)
+	a.logf("  aws dynamodb delete-table %s", target)
 }
 
 // layerUsers returns the functions and aliases that use the layer. It returns published
