@@ -166,8 +166,7 @@ func (r *rehearsal) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		r.intercept(intercepted)
 	}
 
-	// As on AWS, a request takes effect even if its client has gone.
-	out := in.WithContext(r.Context())
+	out := in.WithContext(r.Context()) //nolint:contextcheck // as on AWS, a request takes effect even if its client has gone
 	out.Body = io.NopCloser(bytes.NewReader(intercepted.body))
 	out.ContentLength = int64(len(intercepted.body))
 	intercepted.handler.ServeHTTP(w, out)

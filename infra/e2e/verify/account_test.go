@@ -130,7 +130,7 @@ func checkCaller(ctx context.Context, cfg aws.Config) (userID string, err error)
 		return "", fmt.Errorf("the credentials belong to account %s, but ACCOUNT is %s: check AWS_PROFILE and AWS_ACCESS_KEY_ID", *caller.Account, *account)
 	}
 	if strings.HasSuffix(*caller.Arn, ":root") || strings.Contains(*caller.Arn, ":federated-user/") {
-		return "", fmt.Errorf("%s cannot assume the check role: use an IAM role or user", *caller.Arn)
+		return "", fmt.Errorf("%s cannot assume the check role: use an IAM role or user, not the root user or a federated user", *caller.Arn)
 	}
 	return *caller.UserId, nil
 }

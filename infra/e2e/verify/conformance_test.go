@@ -28,7 +28,7 @@ func (v *verification) conformance(ctx context.Context, t *testing.T) error {
 	ran := 0
 	ok := t.Run("conformance", func(t *testing.T) {
 		// The suite requests a client for its table, and then for each check.
-		conformance.Run(t, func(tb testing.TB) *dynamodb.Client {
+		conformance.Run(t, func(tb testing.TB) *dynamodb.Client { //nolint:contextcheck // the suite uses the test's context
 			tb.Helper()
 			if ctx.Err() != nil {
 				tb.SkipNow()
