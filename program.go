@@ -92,7 +92,7 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 
 	app, missing := wiring.Load(p.dynamoDB(), p.variables)
 	if os.Getenv(trigger.TableVariable) == "" {
-		missing = fmt.Errorf("%w\nto use the installation instead of a lock table, %s", missing, trigger.NativeAdvice(changed))
+		missing = fmt.Errorf("to use the installation instead of a lock table, %s\n%w", trigger.NativeAdvice(changed), missing)
 	}
 	if err = errors.Join(err, missing); err != nil {
 		return fail(stderr, spec, err)

@@ -11,13 +11,14 @@ import (
 func TestReportsSayThatScheduleCreatesNoTrigger(t *testing.T) {
 	const text = "creates no trigger"
 	simulate(t, func(s *simulation.Installation) {
-		f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Spec: `{"schedule":"rate(1 hour)"}`})
+		// As advised, SOLOTICK_SPEC omits the Schedule of the Go code.
+		f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart})
 		s.Want(exitOK, "status --check", "no trigger found", text)
 		s.Want(exitFailed, "why report", text)
 
 		f.Schedule = simulation.Hourly
 		s.Deploy(f)
-		s.Deploy(&simulation.Function{Name: "unscheduled", Runtime: simulation.GoStart})
+		s.Deploy(&simulation.Function{Name: "unscheduled", Runtime: simulation.GoWrap})
 		if out := s.Want(exitOK, "status"); strings.Contains(out.String(), text) {
 			s.Error(out)
 		}
