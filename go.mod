@@ -3,7 +3,10 @@ module github.com/solotick/solotick
 go 1.26.0
 
 // The CDK CLI ships Go file templates that do not compile.
-ignore ./node_modules
+ignore (
+	./examples/go-job // not a job of this repository, so `solotick up` must not find it
+	./node_modules
+)
 
 require (
 	github.com/aws/aws-lambda-go v1.51.1
