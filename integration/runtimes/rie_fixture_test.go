@@ -50,9 +50,9 @@ func startRIE(t *testing.T, dir string, timeout time.Duration, command []string,
 	r.must(err)
 	defer log.Close()
 
-	addresses := r.freeAddresses()
-	r.address = addresses[0]
-	cmd := exec.CommandContext(t.Context(), os.Getenv("RIE"), append([]string{"--runtime-interface-emulator-address", r.address, "--runtime-api-address", addresses[1]}, command...)...)
+	r.address = r.reserveAddress()
+	runtimeAPI := r.reserveAddress()
+	cmd := exec.CommandContext(t.Context(), os.Getenv("RIE"), append([]string{"--runtime-interface-emulator-address", r.address, "--runtime-api-address", runtimeAPI}, command...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
 	cmd.Env = append([]string{
 		"PATH=" + os.Getenv("PATH"), "PYTHONDONTWRITEBYTECODE=1", fmt.Sprint("AWS_LAMBDA_FUNCTION_TIMEOUT=", timeout.Seconds()),
@@ -74,15 +74,23 @@ func startRIE(t *testing.T, dir string, timeout time.Duration, command []string,
 	return r
 }
 
-// freeAddresses returns two loopback addresses, because the emulator cannot choose its own ports.
-func (r *rie) freeAddresses() (addresses [2]string) {
-	for i := range addresses {
-		listener, err := new(net.ListenConfig).Listen(r.Context(), "tcp", "127.0.0.1:0")
-		r.must(err)
-		defer listener.Close()
-		addresses[i] = listener.Addr().String()
-	}
-	return addresses
+// reserveAddress returns a loopback address for the emulator, which cannot choose its own ports.
+//
+// A socket stays bound until the test ends, so that Linux assigns the port to no other test.
+// SO_REUSEADDR still lets the emulator listen there. The socket must never listen: a process that
+// another test is starting briefly inherits it, and would receive the emulator's connections.
+func (r *rie) reserveAddress() string {
+	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	r.must(err)
+	syscall.CloseOnExec(socket)
+	r.Cleanup(func() { _ = syscall.Close(socket) })
+
+	r.must(syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
+	r.must(syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+
+	bound, err := syscall.Getsockname(socket)
+	r.must(err)
+	return fmt.Sprint("127.0.0.1:", bound.(*syscall.SockaddrInet4).Port)
 }
 
 func (r *rie) must(err error) {
