@@ -1,7 +1,6 @@
 package readme
 
 import (
-	"net"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -83,20 +82,13 @@ func serve(t *testing.T) (*dynamotest.DB, string) {
 // startLocalTable runs the guide's local table on a free port, and returns its address.
 func startLocalTable(t *testing.T) string {
 	t.Helper()
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listener.Addr().String()
-	program := strings.Replace(Block(t, lockGuide, "file: localdb/main.go"), localAddress, address, 1)
-	binary := Build(t, "../../..", program)
+	const anyPort = "127.0.0.1:0"
+	program := strings.Replace(Block(t, lockGuide, "file: localdb/main.go"), localAddress, anyPort, 1)
+	table := start(t, Build(t, "../../..", program), anyPort)
 
-	// Release the port only after the build, so that another test cannot take it meanwhile.
-	if err := listener.Close(); err != nil {
-		t.Fatal(err)
-	}
-	start(t, binary, address).await("serving")
-	return address
+	serving := regexp.MustCompile(`serving DynamoDB at (\S+);`)
+	table.await(serving.String())
+	return serving.FindStringSubmatch(table.log())[1]
 }
 
 // process is a running sample program.
