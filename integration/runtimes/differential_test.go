@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -130,13 +131,24 @@ func (e environment) functions(t *testing.T, l language, option string) (direct,
 	if e.other == "" {
 		return create(), create(built.wrapper)
 	}
-	script := filepath.Join(t.TempDir(), "other")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\n"+e.other+"\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	script := writeScript(t, e.other)
 	direct = create(script)
 	variables["SOLOTICK_WRAPPER"] = script
 	return direct, create(built.wrapper)
+}
+
+// writeScript returns the path of a new shell script. No process may start during the write,
+// because it would inherit the open file, and the script would fail with "text file busy".
+func writeScript(t *testing.T, commands string) string {
+	t.Helper()
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+
+	script := filepath.Join(t.TempDir(), "other")
+	if err := os.WriteFile(script, []byte("#!/bin/sh\n"+commands+"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return script
 }
 
 // compare delivers an event, and reports whether both handlers should have been called.
