@@ -127,6 +127,9 @@ func (r Report) NewClosure(first, last time.Time) Closure {
 	c := Closure{First: first, Last: last, At: r.at}
 	// A tick can be closed if it is the first of the range, completed, too old for a retry, or listed.
 	newestClosable := latest(first, r.Done, r.retryCutoff())
+	if span, found := r.UntrackedSpan(); found {
+		newestClosable = latest(newestClosable, span.Last)
+	}
 	for _, e := range r.Unfinished().All() {
 		newestClosable = latest(newestClosable, e.Last)
 		startsEarlier := !e.Since.IsZero() && (c.Since.IsZero() || e.Since.Before(c.Since))
