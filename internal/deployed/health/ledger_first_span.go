@@ -16,7 +16,7 @@ func (l *ledger) recordSilence(watched history.Watched, delivered time.Time) {
 		return
 	}
 
-	end := max(period.End, period.ManualEnd)
+	end := max(period.End, period.EndedAt)
 	l.Silent = storedRange{First: period.SilentSince, Last: end, Passed: end}
 
 	// A tick that is not on the schedule shows an edit that no check has seen yet.

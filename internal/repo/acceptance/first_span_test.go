@@ -126,3 +126,16 @@ func TestFirstSpanExpiresWhileTriggerIsDisabled(t *testing.T) {
 		wantNoSpan(s)
 	})
 }
+
+func TestFirstSpanIncludesTicksAfterLateFirstDelivery(t *testing.T) {
+	f := &simulation.Function{Schedule: quarterCron, Crashes: true}
+	afterThreeTicks(t, f, func(s *simulation.Installation) {
+		s.Disable("report")
+		s.Until(nightMinute(53))
+
+		repairDeployment(s, f)
+		s.Fire("report", nightMinute(0))
+		s.Until(nightMinute(92))
+		s.Want(exitOK, "why report", "02:40 UTC may be lost")
+	})
+}
