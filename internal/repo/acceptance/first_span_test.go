@@ -13,6 +13,13 @@ import (
 // editedCron replaces a test's first schedule, with which it shares no due time.
 const editedCron = "cron(1/5 * * * ? *)"
 
+// editScheduleAndSettle deploys editedCron, and waits until it has run and the observer has seen it.
+func editScheduleAndSettle(s *simulation.Installation, f *simulation.Function) {
+	f.Schedule = editedCron
+	s.Deploy(f)
+	s.Until(nightMinute(72))
+}
+
 func wantNoSpan(s *simulation.Installation) {
 	s.Helper()
 	out := s.Solotick("why", "report")
@@ -36,9 +43,7 @@ func TestFirstSpanAppearsOnlyIfSomeTickWasNotClosed(t *testing.T) {
 					s.Want(exitOK, "progress report --close --reason ran --tick "+ticks)
 				}
 
-				f.Schedule = editedCron
-				s.Deploy(f)
-				s.Until(nightMinute(72))
+				editScheduleAndSettle(s, f)
 				check(s)
 			})
 		})
@@ -72,9 +77,7 @@ func TestFirstSpanSurvivesRerunOfOldestTick(t *testing.T) {
 		s.Want(exitOK, "run report --tick 02:00")
 		s.Until(nightMinute(47))
 
-		f.Schedule = editedCron
-		s.Deploy(f)
-		s.Until(nightMinute(72))
+		editScheduleAndSettle(s, f)
 		wantClosableSpan(s)
 	})
 }
