@@ -39,7 +39,7 @@ func TestDescribeIsolatesEnvironment(t *testing.T) {
 	envFile := filepath.Join(t.TempDir(), "env")
 	dir := prebuiltScripts(t, map[string]string{"report": "env >" + envFile + "\n" + describeScript(jobJSON("report"))})
 	p, err := load(t, Options{PrebuiltDir: dir, Env: []string{
-		"GIVEN=a,b = 'c'\nd", "AWS_PROFILE=production", "AWS_ENDPOINT_URL_SQS=http://127.0.0.1:4566", "SOLOTICK_LOCK_TABLE=locks", "GIVEN_TWICE=1", "GIVEN_TWICE=2",
+		"GIVEN=a,b = 'c'\nd", "AWS_PROFILE=production", "AWS_ENDPOINT_URL_SQS=http://127.0.0.1:4566/own-queues", "SOLOTICK_LOCK_TABLE=locks", "GIVEN_TWICE=1", "GIVEN_TWICE=2",
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestDescribeIsolatesEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := "\n" + string(text)
-	for _, never := range []string{"of the shell", "production", "4566", "locks"} {
+	for _, never := range []string{"of the shell", "production", "127.0.0.1:4566\n", "own-queues", "locks"} {
 		if strings.Contains(env, never) {
 			t.Errorf("environment contains %q:\n%s", never, env)
 		}
