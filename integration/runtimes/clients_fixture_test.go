@@ -18,6 +18,7 @@ import (
 	"github.com/solotick/solotick/clients"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/runapi"
+	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -85,6 +86,32 @@ func (j *clientJob) script(ctx context.Context, env []string, args ...string) (s
 // runWith is like run, but first calls prepare, which returns the context for the run API.
 func (j *clientJob) runWith(ctx context.Context, scenario string, env []string, prepare func(context.Context, *singleton.Run) context.Context) (res singleton.Result, out string, err error) {
 	j.Helper()
+	res, err = j.do(ctx, events.Tick{Time: j.tick, Force: j.force}, func(ctx context.Context, run *singleton.Run, server *runapi.Server) (err error) {
+		end := server.Serve(prepare(ctx, run), run)
+		out, err = j.script(ctx, append(server.Environ(), env...), scenario)
+		return cmp.Or(err, end())
+	})
+	return res, out, err
+}
+
+// deliverTo connects a module's handler to the shared sequence. The ticks must be in the past.
+func (j *clientJob) deliverTo(module string, env ...string) sequence.Deliver {
+	return func(event events.Tick, fault func() error) error {
+		_, err := j.do(j.Context(), event, func(ctx context.Context, run *singleton.Run, server *runapi.Server) error {
+			end := server.Serve(ctx, run)
+			_, err := j.script(ctx, append(server.Environ(), j.environ(env...)...), module)
+			if err := cmp.Or(err, end()); err != nil {
+				return err
+			}
+			return fault()
+		})
+		return err
+	}
+}
+
+// do runs the job for an event, and gives the handler a server for the run API.
+func (j *clientJob) do(ctx context.Context, event events.Tick, handler func(context.Context, *singleton.Run, *runapi.Server) error) (singleton.Result, error) {
+	j.Helper()
 	locks, err := lockkit.New(j.Client(), "locks")
 	if err != nil {
 		j.Fatal(err)
@@ -94,12 +121,8 @@ func (j *clientJob) runWith(ctx context.Context, scenario string, env []string, 
 		j.Fatal(err)
 	}
 	defer server.Close()
-	res, err = singleton.Do(ctx, locks, j.spec, events.Tick{Time: j.tick, Force: j.force}, func(ctx context.Context, run *singleton.Run) (err error) {
-		end := server.Serve(prepare(ctx, run), run)
-		out, err = j.script(ctx, append(server.Environ(), env...), scenario)
-		return cmp.Or(err, end())
-	})
-	return res, out, err
+
+	return singleton.Do(ctx, locks, j.spec, event, func(ctx context.Context, run *singleton.Run) error { return handler(ctx, run, server) })
 }
 
 // run runs the job's tick with a scenario as its handler.
