@@ -60,12 +60,20 @@ func checkGuideJob(t *testing.T, project string) {
 
 	tick := d.fire(t, name)
 	d.completed(t, name, tick)
-	before := credits() // the deployment can also have started a tick
+	if got := credits(); got != "100" {
+		t.Errorf("the job left %s credits, want 100", got)
+	}
+
+	// A second reset is visible only after credits were spent.
+	_, err = deployed.db.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: &table, Item: map[string]types.AttributeValue{
+		"pk": &types.AttributeValueMemberS{Value: "quota"}, "credits": &types.AttributeValueMemberN{Value: "7"},
+	}})
+	noError(t, err)
 	if r, failure := d.invoke(t, d.job(t, name).Function, delivery(tick)); r.Outcome != singleton.Duplicate {
 		t.Errorf("%+v %s: want a duplicate", r, failure)
 	}
-	if after := credits(); after != before {
-		t.Errorf("the duplicate changed the credits from %s to %s", before, after)
+	if after := credits(); after != "7" {
+		t.Errorf("the duplicate changed the credits from 7 to %s", after)
 	}
 
 	eventually(t, func() string {
