@@ -141,8 +141,11 @@ func WithAdaptivePolling() Option {
 }
 
 // WithMaxClockSkew allows an immediate takeover once the holder's [Until] time is more than d
-// in the past. Use it only if the wall clocks are known to differ by at most d. To recover from
-// crashes without Until, use [WithClockExpiry].
+// in the past. Use it only if the wall clocks are known to differ by at most d.
+//
+// Most programs want [WithClockExpiry] instead, which compares the clock with the holder's last
+// renewal and takes its own skew. WithMaxClockSkew does not configure that option, and has no
+// effect unless the holder passed Until.
 func WithMaxClockSkew(d time.Duration) Option {
 	return func(c *config) { c.skew, c.hasMaxSkew = d, true }
 }
@@ -151,7 +154,7 @@ func WithMaxClockSkew(d time.Duration) Option {
 // is older than the holder's lease, the takeover delay and maxSkew together. Without the option,
 // a new process watches a dead holder for a whole lease, however old the crash. A recent crash
 // still costs up to one lease. The option applies to Acquire, TryAcquire and RunAsLeader, and the
-// holder does not need it.
+// holder does not need it. It is independent of [WithMaxClockSkew], which applies only to [Until].
 //
 // The contender compares its wall clock with the holder's timestamp. If their clocks differ by
 // more than maxSkew, it can replace a live holder. [Lease.Write] still rejects that holder's

@@ -9,18 +9,18 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 const (
 	// maxWaiters limits the number of waiting runs listed on the lock item, to keep the item small.
 	maxWaiters = 16
-	// Every release ignores an entry that expires more than job.MaxTimeout ahead. The minute allows
+	// Every release ignores an entry that expires more than lambdalimit.OldTimeout ahead. The minute allows
 	// for a reader's slow clock.
-	entryLifetime = job.MaxTimeout - time.Minute
+	entryLifetime = lambdalimit.OldTimeout - time.Minute
 	// entryRenewal is the age at which a run renews its entry. If the entry expired first, a newer
 	// tick could take the lock.
 	entryRenewal = 10 * time.Minute

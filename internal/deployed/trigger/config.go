@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/internal/deployed/coldstart"
 	"github.com/solotick/solotick/internal/deployed/redact"
 	"github.com/solotick/solotick/internal/describe"
@@ -215,7 +216,7 @@ type TimeoutError struct{ Timeout, Min time.Duration }
 
 // Error returns a message that includes the minimum timeout.
 func (e *TimeoutError) Error() string {
-	if e.Min > job.MaxTimeout { // Lambda may not allow it
+	if e.Min > lambdalimit.OldTimeout { // Lambda may not allow it
 		return fmt.Sprintf("the settings in %s need a timeout of %s, but it is %s: shorten the lease or the work time, or raise the function's timeout if Lambda allows it", describe.Spec, e.Min, e.Timeout)
 	}
 	return fmt.Sprintf("a timeout of %s is too short to take over and release the lock: set the function's timeout to at least %d seconds", e.Timeout, e.Min/time.Second)
@@ -235,11 +236,11 @@ func (c Config) MinTimeout() time.Duration {
 	return timeout + initAllowance
 }
 
-// ExceedsOldLimit reports whether releases that limit the timeout to [job.MaxTimeout] reject the
+// ExceedsOldLimit reports whether releases that limit the timeout to [lambdalimit.OldTimeout] reject the
 // settings. Those releases accept a longer timeout of the function itself.
 func (c Config) ExceedsOldLimit() bool {
-	setsLongTimeout := c.Named() && c.Settings.Timeout > job.MaxTimeout
-	return !fits(c.derive(job.MaxTimeout)) || setsLongTimeout
+	setsLongTimeout := c.Named() && c.Settings.Timeout > lambdalimit.OldTimeout
+	return !fits(c.derive(lambdalimit.OldTimeout)) || setsLongTimeout
 }
 
 // Spec returns the settings of a lock for a function's configured timeout. It returns a

@@ -13,11 +13,11 @@ import (
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // These checks invoke the job again with its last completed tick. The run returns "duplicate"
@@ -71,7 +71,7 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 	if err != nil {
 		return noRun(notTried("cannot build a test event for the last completed tick: %v", err))
 	}
-	ctx, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, job.MaxTimeout)+time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, lambdalimit.OldTimeout)+time.Minute)
 	defer cancel()
 	out, err := invocation.Call(ctx, s.AWS.Lambda, j.Function, input)
 	const expected = "a result for a completed tick"

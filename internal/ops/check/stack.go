@@ -24,9 +24,9 @@ import (
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/internal/check/permission"
 	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -67,7 +67,7 @@ type Services struct {
 func Clients(cfg aws.Config, db *dynamodb.Client) Services {
 	functions := lambda.NewFromConfig(cfg, func(o *lambda.Options) {
 		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			o.HTTPClient = client.WithTimeout(job.MaxTimeout + time.Minute) // Invoke responds only after the run ends
+			o.HTTPClient = client.WithTimeout(lambdalimit.OldTimeout + time.Minute) // Invoke responds only after the run ends
 		}
 	})
 	roles := iam.NewFromConfig(cfg, func(o *iam.Options) { o.RetryMaxAttempts = 10 }) // the simulator has a low rate limit

@@ -75,7 +75,6 @@ const (
 	MinReserve  = 100 * time.Millisecond
 	MinWork     = time.Second // minimum WorkTime
 	MinTimeout  = time.Second
-	MaxTimeout  = 15 * time.Minute // Lambda's former limit, which earlier releases enforce; see LongestTimeout
 	MinMemoryMB = 128
 	MaxMemoryMB = 10240
 	MaxRetries  = 2
@@ -91,9 +90,16 @@ const (
 // and depends on the kind of function. Lambda enforces that limit at deployment.
 const LongestTimeout = 24 * time.Hour
 
-// ConflictProofLease is the minimum Lease for a job that uses transactions. A stalled
-// transaction that checks the lease can block renewals for about five seconds. This lease
-// survives only a stall that starts soon after a renewal, so prefer ten seconds or more.
+// MaxTimeout is Lambda's former limit on a function's timeout, which earlier releases enforce.
+//
+// Deprecated: A Timeout can be longer than this. The maximum is [LongestTimeout].
+const MaxTimeout = 15 * time.Minute
+
+// ConflictProofLease is the shortest Lease that causes no warning at deployment.
+//
+// Deprecated: Use a Lease of at least ten seconds if the job writes in transactions. A stalled
+// transaction can block renewals for about five seconds, and this lease survives only a stall
+// that starts soon after a renewal.
 const ConflictProofLease = 7 * time.Second
 
 // LongestAlarm is the longest ExpectedInterval that a metric alarm can monitor, because

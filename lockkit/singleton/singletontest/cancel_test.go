@@ -9,8 +9,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/lockkit/locktest"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
@@ -72,7 +72,7 @@ func TestThawedProcessCancelsRequestToHungServer(t *testing.T) {
 			postWithTimeout(stalledProcess(w), timeout, func(_ http.ResponseWriter, r *http.Request) {
 				<-r.Context().Done()
 			})
-			if late := time.Since(began) - max(timeout, stallTime); late > job.MaxTimeout {
+			if late := time.Since(began) - max(timeout, stallTime); late > lambdalimit.OldTimeout {
 				w.T.Errorf("timeout %s: the request ended %s late", timeout, late)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/internal/deployed/driver"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -40,7 +41,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	invoke := func(tick events.Tick, delay time.Duration) Ended {
 		time.Sleep(delay)
 		ended := w.Process().Start(spec, program, tick)
-		timeout := time.NewTimer(cmp.Or(spec.Timeout, job.MaxTimeout))
+		timeout := time.NewTimer(cmp.Or(spec.Timeout, lambdalimit.OldTimeout))
 		defer timeout.Stop()
 		select {
 		case e := <-ended:

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -180,7 +181,7 @@ func (p *Process) Start(spec job.Spec, program Program, tick events.Tick) <-chan
 		}
 		timeout := spec.Timeout
 		if timeout == 0 {
-			timeout = job.MaxTimeout
+			timeout = lambdalimit.OldTimeout
 		}
 		ctx, cancel := context.WithTimeout(p.w.T.Context(), timeout)
 		defer cancel()

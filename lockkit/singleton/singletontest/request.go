@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 )
 
 // Request is one request that a process sent.
@@ -42,7 +42,7 @@ const (
 	// dynamoGrace is short, because the database needs no virtual time unless a fault delays it.
 	dynamoGrace = time.Millisecond
 	// httpGrace is long, so that a slow server still applies the late write of a stalled run.
-	httpGrace = job.MaxTimeout
+	httpGrace = lambdalimit.OldTimeout
 )
 
 // errBroken simulates a lost connection.

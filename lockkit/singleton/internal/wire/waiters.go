@@ -6,8 +6,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // Waiter is an entry of [lockkit.AttrWaiting], in Unix milliseconds. Entries only delay an acquire,
@@ -26,7 +26,7 @@ func Waiters(item lockkit.Item, now time.Time) (live []Waiter) {
 	done, _ := DoneTick(item) // the acquire reports an invalid tick
 	for _, entry := range WaiterEntries(item) {
 		w := ReadWaiter(entry)
-		if left := time.UnixMilli(w.Until).Sub(now); w.Tick > done.UnixMilli() && left > 0 && left <= job.MaxTimeout {
+		if left := time.UnixMilli(w.Until).Sub(now); w.Tick > done.UnixMilli() && left > 0 && left <= lambdalimit.OldTimeout {
 			live = append(live, w)
 		}
 	}
