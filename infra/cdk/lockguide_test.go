@@ -37,9 +37,9 @@ type guideResource struct {
 	}
 }
 
-// The README's function runs with only the tables and variables of the guide's stack.
+// The guide's function runs with only the tables and variables of the guide's stack.
 func TestLockGuideFunction(t *testing.T) {
-	function := readme.Build(t, "../..", readme.Block(t, "../../README.md", "file: credit/main.go"))
+	function := readme.Build(t, "../..", readme.Block(t, lockGuide, "file: credit/main.go"))
 	resources := synthesizeLockGuide(t, function)
 
 	// Each table gets its logical ID as its name.

@@ -128,8 +128,8 @@ func synthesizeGuides(t *testing.T) string {
 	parent := t.TempDir()
 	project := filepath.Join(parent, "shop")
 	runScript(t, parent, readme.Block(t, lockGuide, "commands: module"))
-	runScript(t, project, readme.Block(t, lockGuide, "commands: constructs"))
-	runScript(t, project, readme.Block(t, deployGuide, "commands: modules"))
+	runScript(t, project, readme.Block(t, deployGuide, "commands: library from clone"))
+	runScript(t, project, readme.Block(t, deployGuide, "commands: constructs from clone"))
 
 	for path, source := range guideFiles(t) {
 		file := filepath.Join(project, path)
@@ -154,9 +154,9 @@ func guideFiles(t *testing.T) map[string]string {
 		"infra/billing.go": string(read(t, testdata+"infra/billing.go")),
 	}
 	for page, paths := range map[string][]string{
-		frontPage:                  {"refill/main.go", "credit/main.go"},
+		frontPage:                  {"refill/main.go"},
 		deployGuide:                {"jobs/jobs.go", "infra/jobs.go"},
-		lockGuide:                  {"localdb/main.go", "infra/main.go"},
+		lockGuide:                  {"credit/main.go", "localdb/main.go", "infra/main.go"},
 		root + "/docs/election.md": {"sweeper/main.go"},
 	} {
 		for _, path := range paths {

@@ -1,4 +1,5 @@
 // Command credit is a Lambda function that changes a balance under a lock per customer.
+// Give it a timeout of 30 seconds, which covers its wait for the lock and its work.
 package main
 
 import (
@@ -30,19 +31,23 @@ func start() error {
 	}
 	db := dynamodb.NewFromConfig(cfg)
 
-	// This call is also safe in a job. NewFromEnv needs SOLOTICK_LOCK_TABLE, which would move the job's own lock.
-	locks, err := lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
-		lockkit.WithAdaptivePolling(),
-		lockkit.WithTTL("expires", 30*24*time.Hour),
-		// A clock that is wrong by more than this can replace a live holder. Write then rejects that holder.
-		lockkit.WithClockExpiry(5*time.Second),
-	)
+	locks, err := customerLocks(db)
 	if err != nil {
 		return err
 	}
 
 	lambda.Start(accounts{db: db, table: os.Getenv("SHOP_TABLE"), locks: locks}.credit)
 	return nil
+}
+
+// customerLocks is also safe in a job. NewFromEnv needs SOLOTICK_LOCK_TABLE, which would move the job's own lock.
+// A clock that is wrong by more than 5 seconds can replace a live holder. Write then rejects that holder.
+func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
+	return lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
+		lockkit.WithAdaptivePolling(),               // notices a release quickly
+		lockkit.WithTTL("expires", 30*24*time.Hour), // lets DynamoDB delete unused locks
+		lockkit.WithClockExpiry(5*time.Second),      // takes over a long-dead lock without waiting
+	)
 }
 
 type accounts struct {
@@ -59,35 +64,45 @@ type request struct {
 // credit adds an amount to a customer's balance, and returns the new balance. A lock does not
 // deduplicate requests, so a retried request is credited twice.
 func (a accounts) credit(ctx context.Context, req request) (int, error) {
-	lease, err := a.locks.Acquire(ctx, "customer/"+req.Customer, 10*time.Second)
+	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+	defer stopWaiting()
+	lease, err := a.locks.Acquire(waiting, "customer/"+req.Customer, 10*time.Second)
 	if err != nil {
 		return 0, err
 	}
 	defer lease.Release(ctx) //nolint:errcheck // an unreleased lease expires
 
-	key := &types.AttributeValueMemberS{Value: "BALANCE#" + req.Customer}
+	// Only a consistent read after Acquire is sure to include the previous holder's write.
 	stored, err := a.db.GetItem(ctx, &dynamodb.GetItemInput{
-		TableName:      &a.table,
-		Key:            map[string]types.AttributeValue{"pk": key},
-		ConsistentRead: new(true), // includes the previous holder's write
+		TableName: &a.table, Key: balanceKey(req.Customer), ConsistentRead: new(true),
 	})
 	if err != nil {
 		return 0, err
 	}
-
-	balance := 0
-	if number, ok := stored.Item["balance"].(*types.AttributeValueMemberN); ok {
-		if balance, err = strconv.Atoi(number.Value); err != nil {
-			return 0, err
-		}
+	balance, err := parseBalance(stored.Item)
+	if err != nil {
+		return 0, err
 	}
 
 	balance += req.Amount
-	return balance, lease.Write(ctx, types.TransactWriteItem{Put: &types.Put{
-		TableName: &a.table,
-		Item: map[string]types.AttributeValue{
-			"pk":      key,
-			"balance": &types.AttributeValueMemberN{Value: strconv.Itoa(balance)},
-		},
-	}})
+	put := &types.Put{TableName: &a.table, Item: balanceItem(req.Customer, balance)}
+	return balance, lease.Write(ctx, types.TransactWriteItem{Put: put}) // rejected after a takeover
+}
+
+func balanceKey(customer string) map[string]types.AttributeValue {
+	return map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "BALANCE#" + customer}}
+}
+
+func balanceItem(customer string, balance int) map[string]types.AttributeValue {
+	item := balanceKey(customer)
+	item["balance"] = &types.AttributeValueMemberN{Value: strconv.Itoa(balance)}
+	return item
+}
+
+func parseBalance(item map[string]types.AttributeValue) (int, error) {
+	number, ok := item["balance"].(*types.AttributeValueMemberN)
+	if !ok {
+		return 0, nil // a new customer
+	}
+	return strconv.Atoi(number.Value)
 }

@@ -15,27 +15,45 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// This file holds a copy of the README's function, so that tests can run it in virtual time.
-func TestCreditMatchesReadme(t *testing.T) {
+// This file holds a copy of examples/go-job/credit, so that tests can run it in virtual time. The README
+// shows an excerpt, and the lock guide shows the same program with NewFromEnv.
+func TestCreditSamplesMatchExample(t *testing.T) {
 	copied, err := os.ReadFile("credit_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
+	example := regexp.MustCompile(` //nolint.*`).ReplaceAllString(readAll(t, "examples/go-job/credit/main.go"), "")
+	excerpt := Block(t, "../../../README.md", "excerpt: examples/go-job/credit/main.go")
+	program := Block(t, lockGuide, "file: credit/main.go")
 
-	sample := Block(t, "../../../README.md", "file: credit/main.go")
-	for _, pattern := range []string{`lockkit\.NewFromEnv.*`, `(?s)type accounts.*`} {
-		code := regexp.MustCompile(pattern).FindString(sample)
+	for _, c := range []struct{ sample, pattern, original string }{
+		{example, `(?s)func customerLocks.*`, string(copied)},
+		{excerpt, `(?s)^func customerLocks.*?\n}`, example},
+		{excerpt, `(?s)func \(a accounts\).*`, example},
+		{program, `(?s)type accounts.*`, example},
+		{program, `lockkit\.NewFromEnv.*`, string(copied)},
+		{Block(t, lockGuide, "file: locks.go"), `(?s).+`, example},
+	} {
+		code := regexp.MustCompile(c.pattern).FindString(c.sample)
 		if code == "" {
-			t.Errorf("the sample does not match %s", pattern)
+			t.Errorf("a sample does not match %s", c.pattern)
 		}
-		if !strings.Contains(string(copied), code) {
-			t.Errorf("copy this code to credit_test.go:\n%s", code)
+		if !strings.Contains(c.original, code) {
+			t.Errorf("the pages, the example and credit_test.go differ in this code:\n%s", code)
 		}
 	}
 }
 
-func newLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
+func locksFromEnv(db *dynamodb.Client) (*lockkit.LockTable, error) {
 	return lockkit.NewFromEnv(db, lockkit.WithClockExpiry(5*time.Second))
+}
+
+func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
+	return lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
+		lockkit.WithAdaptivePolling(),               // notices a release quickly
+		lockkit.WithTTL("expires", 30*24*time.Hour), // lets DynamoDB delete unused locks
+		lockkit.WithClockExpiry(5*time.Second),      // takes over a long-dead lock without waiting
+	)
 }
 
 type accounts struct {
@@ -49,37 +67,48 @@ type request struct {
 	Amount   int    `json:"amount"`
 }
 
+// credit adds an amount to a customer's balance, and returns the new balance. A lock does not
+// deduplicate requests, so a retried request is credited twice.
 func (a accounts) credit(ctx context.Context, req request) (int, error) {
-	lease, err := a.locks.Acquire(ctx, "customer/"+req.Customer, 10*time.Second)
+	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+	defer stopWaiting()
+	lease, err := a.locks.Acquire(waiting, "customer/"+req.Customer, 10*time.Second)
 	if err != nil {
 		return 0, err
 	}
 	defer lease.Release(ctx)
 
-	key := &types.AttributeValueMemberS{Value: "BALANCE#" + req.Customer}
+	// Only a consistent read after Acquire is sure to include the previous holder's write.
 	stored, err := a.db.GetItem(ctx, &dynamodb.GetItemInput{
-		TableName:      &a.table,
-		Key:            map[string]types.AttributeValue{"pk": key},
-		ConsistentRead: new(true), // includes the previous holder's write
+		TableName: &a.table, Key: balanceKey(req.Customer), ConsistentRead: new(true),
 	})
 	if err != nil {
 		return 0, err
 	}
-
-	balance := 0
-	if number, ok := stored.Item["balance"].(*types.AttributeValueMemberN); ok {
-		if balance, err = strconv.Atoi(number.Value); err != nil {
-			return 0, err
-		}
+	balance, err := parseBalance(stored.Item)
+	if err != nil {
+		return 0, err
 	}
-	balance += req.Amount
 
-	// Write commits only while this lease holds the lock.
-	return balance, lease.Write(ctx, types.TransactWriteItem{Put: &types.Put{
-		TableName: &a.table,
-		Item: map[string]types.AttributeValue{
-			"pk":      key,
-			"balance": &types.AttributeValueMemberN{Value: strconv.Itoa(balance)},
-		},
-	}})
+	balance += req.Amount
+	put := &types.Put{TableName: &a.table, Item: balanceItem(req.Customer, balance)}
+	return balance, lease.Write(ctx, types.TransactWriteItem{Put: put}) // rejected after a takeover
+}
+
+func balanceKey(customer string) map[string]types.AttributeValue {
+	return map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "BALANCE#" + customer}}
+}
+
+func balanceItem(customer string, balance int) map[string]types.AttributeValue {
+	item := balanceKey(customer)
+	item["balance"] = &types.AttributeValueMemberN{Value: strconv.Itoa(balance)}
+	return item
+}
+
+func parseBalance(item map[string]types.AttributeValue) (int, error) {
+	number, ok := item["balance"].(*types.AttributeValueMemberN)
+	if !ok {
+		return 0, nil // a new customer
+	}
+	return strconv.Atoi(number.Value)
 }

@@ -15,9 +15,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/internal/base/lockenv"
 	"github.com/solotick/solotick/internal/repo/conflicts"
+	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/locktest"
 )
 
 var errKilled = errors.New("the process was killed")
@@ -38,7 +39,7 @@ func (f httpClient) Do(r *http.Request) (*http.Response, error) { return f(r) }
 func coldStart(t *testing.T, m *conflicts.Model) *sandbox {
 	t.Helper()
 	s := &sandbox{model: m, beforeRead: func() {}}
-	locks, err := newLocks(s.client(func() {}))
+	locks, err := customerLocks(s.client(func() {}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,48 +95,108 @@ func crash(t *testing.T, m *conflicts.Model, in invocation) {
 	}
 }
 
-// wantBalance runs a scenario in virtual time, and checks the final balance.
-func wantBalance(t *testing.T, want int64, scenario func(*testing.T, *conflicts.Model)) {
+// finalBalance runs a scenario in virtual time, and returns the stored balance.
+func finalBalance(t *testing.T, scenario func(*testing.T, *conflicts.Model)) (balance int64) {
 	t.Helper()
-	t.Setenv(lockenv.Table, "locks")
-	t.Setenv(lockenv.PartitionKey, "pk")
-	t.Setenv(lockenv.SortKey, "sk")
-	t.Setenv(lockenv.TTLAttribute, "expires")
+	t.Setenv("CUSTOMER_LOCK_TABLE", "locks")
 
 	synctest.Test(t, func(t *testing.T) {
 		m := conflicts.New(t, 10*time.Millisecond, 1)
 		scenario(t, m)
 
 		item := m.DB.Item("data", lockkit.Item{"pk": attribute.String("BALANCE#ada")})
-		if got, _ := attribute.Integer(item["balance"]); got != want {
-			t.Errorf("balance = %d, want %d", got, want)
+		balance, _ = attribute.Integer(item["balance"])
+	})
+	return balance
+}
+
+func wantBalance(t *testing.T, want int64, scenario func(*testing.T, *conflicts.Model)) {
+	t.Helper()
+	if got := finalBalance(t, scenario); got != want {
+		t.Errorf("balance = %d, want %d", got, want)
+	}
+}
+
+// The 100th holder crashes, and a backlog forms. Callers whose wait ends must write nothing.
+func TestLambdaLosesNoUpdates(t *testing.T) {
+	const calls, crashAt = 500, 100
+
+	for name, meanGap := range map[string]time.Duration{"ten a second": 100 * time.Millisecond, "simultaneous": 0} {
+		t.Run(name, func(t *testing.T) {
+			if meanGap == 0 {
+				slow.SkipIfShort(t)
+				slow.SkipIfRace(t)
+			}
+
+			var holders, succeeded atomic.Int64
+			call := func(ctx context.Context, s *sandbox) {
+				s.beforeRead = sync.OnceFunc(func() {
+					if holders.Add(1) == crashAt {
+						s.kill()
+					}
+				})
+
+				err := s.invoke(ctx, invocation{timeout: 30 * time.Second})
+				if err == nil {
+					succeeded.Add(1)
+				} else if !errors.Is(err, errKilled) && !errors.Is(err, context.DeadlineExceeded) {
+					t.Error(err)
+				}
+			}
+
+			balance := finalBalance(t, func(t *testing.T, m *conflicts.Model) {
+				t.Helper()
+				arrivals := rand.New(rand.NewPCG(1, 1))
+				var running sync.WaitGroup
+				for range calls {
+					time.Sleep(time.Duration(arrivals.ExpFloat64() * float64(meanGap)))
+					s := coldStart(t, m)
+					running.Go(func() { call(t.Context(), s) })
+				}
+				running.Wait()
+			})
+
+			t.Logf("%d of %d calls succeeded", succeeded.Load(), calls)
+			if balance != succeeded.Load() {
+				t.Errorf("balance = %d, want %d", balance, succeeded.Load())
+			}
+			if balance != holders.Load()-1 {
+				t.Errorf("balance = %d, want a credit from all but one of the %d holders", balance, holders.Load())
+			}
+		})
+	}
+}
+
+func TestLambdaWaitEndsWithoutWrite(t *testing.T) {
+	wantBalance(t, 0, func(t *testing.T, m *conflicts.Model) {
+		t.Helper()
+		m.Hold("customer/ada", 10*time.Second)
+
+		began := time.Now()
+		err := coldStart(t, m).invoke(t.Context(), invocation{timeout: 30 * time.Second})
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want a deadline error", err)
+		}
+		if waited := time.Since(began).Round(time.Second); waited != 15*time.Second {
+			t.Errorf("waited %s, want 15s", waited)
 		}
 	})
 }
 
-// About ten callers arrive each second. Near the end, a holder crashes, and a backlog forms.
-func TestLambdaLosesNoUpdates(t *testing.T) {
-	const calls = 500
+// The takeover needs 10 of the wait's 15 seconds, and the work continues after the wait's deadline.
+func TestLambdaWorkOutlastsWait(t *testing.T) {
 	in := invocation{timeout: 30 * time.Second}
 
-	wantBalance(t, calls, func(t *testing.T, m *conflicts.Model) {
+	wantBalance(t, 1, func(t *testing.T, m *conflicts.Model) {
 		t.Helper()
-		arrivals := rand.New(rand.NewPCG(1, 1))
-		var running sync.WaitGroup
-		defer running.Wait()
+		if _, err := locktest.SimulateHolder(t.Context(), m.Client, "locks", "customer/ada", 10*time.Second, ""); err != nil {
+			t.Fatal(err)
+		}
 
-		for i := range calls {
-			time.Sleep(time.Duration(arrivals.ExpFloat64() * float64(100*time.Millisecond)))
-			if i == calls-10 {
-				running.Go(func() { crash(t, m, in) })
-			}
-
-			s := coldStart(t, m)
-			running.Go(func() {
-				if err := s.invoke(t.Context(), in); err != nil {
-					t.Error(err)
-				}
-			})
+		s := coldStart(t, m)
+		s.beforeRead = func() { time.Sleep(15 * time.Second) }
+		if err := s.invoke(t.Context(), in); err != nil {
+			t.Error(err)
 		}
 	})
 }

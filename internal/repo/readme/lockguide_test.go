@@ -9,20 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
-
+	"github.com/solotick/solotick/internal/base/lockenv"
 	"github.com/solotick/solotick/internal/repo/conflicts"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
-
-func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
-	return lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
-		lockkit.WithAdaptivePolling(), // notices a release quickly
-		lockkit.WithTTL("expires", 0), // the table's TTL attribute
-		lockkit.WithClockExpiry(5*time.Second),
-	)
-}
 
 // sweep calls work, which must do its reads and writes under the lease.
 func sweep(ctx context.Context, locks *lockkit.LockTable, work func(context.Context, *lockkit.Lease) error) error {
@@ -42,21 +33,22 @@ func sweep(ctx context.Context, locks *lockkit.LockTable, work func(context.Cont
 	return work(held, lease)
 }
 
-func TestLockSamplesMatchGuide(t *testing.T) {
+func TestSweepMatchesGuide(t *testing.T) {
 	copied, err := os.ReadFile("lockguide_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	for _, label := range []string{"file: locks.go", "file: sweep.go"} {
-		if code := Block(t, lockGuide, label); !strings.Contains(string(copied), code) {
-			t.Errorf("copy this code to lockguide_test.go:\n%s", code)
-		}
+	if code := Block(t, lockGuide, "file: sweep.go"); !strings.Contains(string(copied), code) {
+		t.Errorf("copy this code to lockguide_test.go:\n%s", code)
 	}
 }
 
-func TestCustomerLocksRecoverWithinDefaultTimeout(t *testing.T) {
-	t.Setenv("CUSTOMER_LOCK_TABLE", "locks")
+func TestLocksFromEnvRecoverWithinDefaultTimeout(t *testing.T) {
+	t.Setenv(lockenv.Table, "locks")
+	t.Setenv(lockenv.PartitionKey, "pk")
+	t.Setenv(lockenv.SortKey, "sk")
+	t.Setenv(lockenv.TTLAttribute, "expires")
 	in := invocation{timeout: 3 * time.Second}
 
 	wantBalance(t, 1, func(t *testing.T, m *conflicts.Model) {
@@ -64,7 +56,7 @@ func TestCustomerLocksRecoverWithinDefaultTimeout(t *testing.T) {
 		crash(t, m, in)
 		time.Sleep(time.Minute)
 
-		locks, err := customerLocks(m.Client)
+		locks, err := locksFromEnv(m.Client)
 		if err != nil {
 			t.Fatal(err)
 		}

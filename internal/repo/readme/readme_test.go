@@ -16,8 +16,13 @@ import (
 	"github.com/solotick/solotick/internal/repo/slow"
 )
 
-// blocks returns the Go code blocks in a Markdown page.
+// excerptStart matches the start of a block that shows part of a source file.
+var excerptStart = regexp.MustCompile("<!-- excerpt: .* -->\n```go\n")
+
+// blocks returns the Go code blocks in a Markdown page. It omits excerpts, which do not compile alone.
 func blocks(markdown string) []string {
+	markdown = excerptStart.ReplaceAllString(markdown, "")
+
 	var all []string
 	for _, block := range strings.Split(markdown, "```go\n")[1:] {
 		code, _, _ := strings.Cut(block, "```")
