@@ -41,31 +41,4 @@
 // singleton.Handler.
 //
 // docs/configuration.md in the repository lists all settings and environment variables.
-//
-// # Complete a tick early
-//
-// [Run.Commit] completes the tick immediately, and solotick does not retry the code that follows
-// it. Python and Node.js call it commit. It has two uses with a loop:
-//
-//   - To end a loop early on purpose, call Commit. solotick then does not report the remaining
-//     pages as undone work.
-//   - If the code after a loop keeps failing, the tick stays unfinished and blocks later ticks. If
-//     that code is optional, call Commit right after the loop.
-//
-// # Settings of other tools
-//
-// If you migrate from another tool, these are the closest settings in solotick:
-//
-//   - ShedLock's lockAtMostFor is Lease, but solotick renews the lease while the job runs.
-//   - ShedLock's lockAtLeastFor is not needed, because the lock stores the last completed tick.
-//   - For Quartz's misfire instructions and Temporal's catch-up window, use run.Since, CatchUp and
-//     MaxAge. See docs/guarantees.md#catch-up.
-//   - Temporal's Skip is the overlap policy skip_when_alive or skip_at_once. See
-//     docs/jobs.md#policies.
-//   - Temporal's BufferOne is the policy queue, but solotick keeps the newest waiting tick instead
-//     of the oldest.
-//   - Temporal's CancelOther and TerminateOther are the policy supersede.
-//   - Temporal's jitter is FlexibleWindow in the CDK construct.
-//   - client-go's LeaseDuration, RenewDeadline and RetryPeriod are lockkit's lease duration,
-//     WithSafetyMargin and WithPollInterval.
 package solotick

@@ -18,6 +18,9 @@ import (
 // If an on-demand initialization fails, Lambda resets the environment and repeats the initialization for the
 // same event. That retry hides a transient error from the caller. The wrapper cannot replace the retry, which
 // also restarts extensions and other wrappers, so it leaves the first failure to Lambda.
+//
+// This has one known limit, for a runtime with an internal extension. If both starts fail before the extension
+// registers, and a later start in the same environment succeeds, one more invocation can fail or time out.
 
 const (
 	// exitGrace is the time in which a runtime can flush its logs after it has reported an init error.
