@@ -2,6 +2,9 @@
 
 SOLOTICK_SPEC={"finishWithin": "6h", "partitions": 4}
 SOLOTICK_PARTITIONED=true
+
+With finishWithin, the job runs only once after missed ticks, so each user gets one reminder for them all:
+https://github.com/solotick/solotick/blob/main/docs/jobs.md#kinds-of-handler
 """
 
 from typing import Any

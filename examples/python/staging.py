@@ -1,4 +1,5 @@
 """Stages the prices of the API at SUPPLIER_URL, and then publishes them as the tick's price list in one transaction.
+A missed tick gets no list, and a forced rerun publishes the prices at the time of the rerun.
 
     CREATE TABLE staged_prices (tick timestamptz, part int, product text, cents bigint, PRIMARY KEY (tick, part, product));
     CREATE TABLE prices (tick timestamptz, product text, cents bigint, PRIMARY KEY (tick, product));

@@ -1,6 +1,9 @@
 // Command nightly-report is a sample job that totals the orders placed since the last report.
 // It reads them page by page and then writes a new report.
 //
+// One report covers any missed ticks. To rebuild a report, rerun only its own tick, which keeps the
+// original interval. A forced run of a missed tick adds a report that overlaps the existing one.
+//
 // Set SOLOTICK_ORDERS_TABLE and SOLOTICK_REPORTS_TABLE to the two table names.
 package main
 

@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -301,4 +302,38 @@ func TestCursorFitsSizeLimit(t *testing.T) {
 	if cursor, err := json.Marshal(s); err != nil || len(cursor) > 512 {
 		t.Errorf("the cursor can have %d bytes: %v", len(cursor), err)
 	}
+}
+
+// Sample: functions/nightly-report/report.go.
+func TestReportsCountEachOrderOnceThroughSequence(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		nights := sequence.Every(24*time.Hour, monday)
+		place := func(id int, at time.Time) { w.Put("orders", orders.New(fmt.Sprint(id), at, total(id))) }
+
+		check := func(s sequence.State) error {
+			var ticks []time.Time
+			var sum int64
+			for _, r := range reports(w) {
+				ticks = append(ticks, r.Tick)
+				overlaps := r.Tick.After(nights(0)) && r.Tick.Before(nights(3)) // a forced run of a missed tick
+				if !overlaps {
+					sum += r.Total
+				}
+			}
+			if want := total(s.Rows...); sum != want {
+				return fmt.Errorf("the reports total %b, want %b", sum, want)
+			}
+			return s.CheckTicks(ticks)
+		}
+
+		err := sequence.Run(sequence.Sample{
+			Schedule: nights,
+			Deliver:  sequence.InWorld(w, spec, program),
+			Rows:     sequence.Rows{Insert: place, Delay: orders.SettleTime},
+			Check:    check,
+		})
+		if err != nil {
+			w.T.Error(err)
+		}
+	}, withOrders())
 }

@@ -1,4 +1,5 @@
 // Command order-snapshot is a sample job that copies the orders table with a parallel Scan.
+// A missed tick gets no snapshot, and a forced rerun copies the orders at the time of the rerun.
 package main
 
 import (

@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -66,4 +67,42 @@ func checkClosedOnce(w *singletontest.World) error {
 		faults = append(faults, want(fmt.Sprintf("young-%d", i), 0))
 	}
 	return errors.Join(faults...)
+}
+
+// Sample: functions/order-sweeper/main.go.
+func TestSweeperClosesEachOrderOnceThroughSequence(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		if err := orders.CreateTable(w.T.Context(), w.Client(), "orders"); err != nil {
+			w.T.Fatal(err)
+		}
+		var placed []int
+		place := func(id int, at time.Time) {
+			w.Put("orders", orders.New(fmt.Sprint(id), at, 100))
+			placed = append(placed, id)
+		}
+
+		check := func(s sequence.State) error {
+			var closed []int
+			for _, id := range placed {
+				o, err := orders.Read(w.DB.Item("orders", orders.Key(fmt.Sprint(id))))
+				if err != nil {
+					return err
+				}
+				for range o.History {
+					closed = append(closed, id)
+				}
+			}
+			return s.CheckRows(closed)
+		}
+
+		err := sequence.Run(sequence.Sample{
+			Schedule: sequence.Every(15*time.Minute, time.Now()), // long enough for the late order to become due
+			Deliver:  sequence.InWorld(w, functions.OrderSweeper, sweeperOf),
+			Rows:     sequence.Rows{Insert: place, Delay: dueAfter + time.Millisecond}, // the query excludes its bound
+			Check:    check,
+		})
+		if err != nil {
+			w.T.Error(err)
+		}
+	})
 }

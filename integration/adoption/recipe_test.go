@@ -46,11 +46,17 @@ func TestGoJobRecipes(t *testing.T) {
 			a.wantExecutableByAll(job)
 			table := a.shopTable(job)
 
-			try := a.sample("deploy.md", "commands: try example", "go-job-cdk-refill", job+pastTick(40*time.Minute))
+			tick := pastTick(40 * time.Minute)
+			try := a.sample("deploy.md", "commands: try example", "go-job-cdk-refill", job+tick)
 			if out := a.shell(try); !strings.Contains(out, "completed") {
 				t.Error("the tick did not complete")
 			}
 			a.wantNumber(table, "quota", "credits", "100")
+
+			a.setCredits(table, "7") // a second reset is visible only after credits were spent
+			a.want(1, "run "+job+tick+" --json", `"outcome":"duplicate"`)
+			a.wantNumber(table, "quota", "credits", "7")
+
 			a.want(0, "scan "+job, " job ", "once per tick", "rate(1 hour)")
 			a.want(0, "status", job)
 			a.want(0, "status --check "+job)
@@ -141,6 +147,14 @@ func (a account) creditConcurrently(function string, callers int) {
 		})
 	}
 	calls.Wait()
+}
+
+func (a account) setCredits(table, credits string) {
+	a.Helper()
+	_, err := dynamodb.NewFromConfig(a.cfg).PutItem(a.Context(), &dynamodb.PutItemInput{TableName: &table, Item: map[string]types.AttributeValue{
+		"pk": &types.AttributeValueMemberS{Value: "quota"}, "credits": &types.AttributeValueMemberN{Value: credits},
+	}})
+	a.check(err)
 }
 
 func (a account) wantNumber(table, key, attribute, want string) {

@@ -62,10 +62,12 @@ func (o *fakeServices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.got[r.URL.Path] = string(body)
-	if r.Method == http.MethodPost {
-		_, _ = io.WriteString(w, `{"MessageId": "1"}`)
+	if r.Method == http.MethodPut {
+		o.got[r.URL.Path] = string(body)
+		return
 	}
+	o.got[fmt.Sprint("email ", len(o.got))] = string(body)
+	_, _ = io.WriteString(w, `{"MessageId": "1"}`)
 }
 
 // The Python and Node.js samples must run locally in a directory without Go code, with one CLI flag

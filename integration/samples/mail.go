@@ -1,5 +1,8 @@
 // Sends a reminder for each invoice that is due, and then reports the total. A crash repeats at most
-// one reminder, with the same idempotency key.
+// one reminder, with the same idempotency key. A forced rerun can send its reminders again.
+//
+// Each invoice must be stored before its due time, because no later run looks back. Otherwise subtract
+// a delay from both ends of the interval, as postgres.go does.
 
 package samples
 

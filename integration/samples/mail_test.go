@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -160,5 +163,67 @@ func TestRemindRetriesOnlyTheReport(t *testing.T) {
 		if err := api.check(3); err != nil || attempts != 3 {
 			w.T.Errorf("%v after %d attempts to send, want 3", err, attempts)
 		}
+	})
+}
+
+// datedMailer is a mailer whose invoices have different due times. It records every reminder.
+type datedMailer struct {
+	due     map[int]time.Time
+	sent    []int
+	reports map[int64]int // by tick
+}
+
+func (m *datedMailer) Due(_ context.Context, since, until time.Time, after string) (invoices []string, more bool, err error) {
+	for id, due := range m.due {
+		if invoice := fmt.Sprintf("%03d", id); invoice > after && due.After(since) && !due.After(until) {
+			invoices = append(invoices, invoice)
+		}
+	}
+	slices.Sort(invoices)
+	return invoices, false, nil
+}
+
+func (m *datedMailer) Send(_ context.Context, invoice, _ string) (int, error) {
+	id, err := strconv.Atoi(invoice)
+	m.sent = append(m.sent, id)
+	return http.StatusAccepted, err
+}
+
+func (m *datedMailer) CountSent(_ context.Context, since, until time.Time) (n int, err error) {
+	for id, due := range m.due {
+		if slices.Contains(m.sent, id) && due.After(since) && !due.After(until) {
+			n++
+		}
+	}
+	return n, nil
+}
+
+func (m *datedMailer) Report(_ context.Context, tick time.Time, sent int) error {
+	m.reports[tick.Unix()] = sent
+	return nil
+}
+
+// Sample: integration/samples/mail.go.
+func TestRemindSendsEachReminderThroughSequence(t *testing.T) {
+	mail := &datedMailer{due: map[int]time.Time{}, reports: map[int64]int{}}
+	program := programOf(func(ctx context.Context, run *solotick.Run) error { return remind(ctx, run, mail) })
+	check := func(s sequence.State) error {
+		reported := 0
+		for _, sent := range mail.reports {
+			reported += sent
+		}
+		if reported != len(s.Rows) {
+			return fmt.Errorf("reported %d reminders, want %d", reported, len(s.Rows))
+		}
+		return s.CheckResentRows(mail.sent)
+	}
+
+	singletontest.Test(t, func(w *singletontest.World) {
+		must(w.T, sequence.Run(sequence.Sample{
+			Schedule: everyHour,
+			Deliver:  sequence.InWorld(w, unbounded, program),
+			Rows:     sequence.Rows{Insert: func(id int, due time.Time) { mail.due[id] = due }, NeverLate: true},
+			Check:    check,
+		}))
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -152,6 +153,25 @@ func TestStagingSamplePublishesWholeListAfterEachRerun(t *testing.T) {
 			l.retrySkipped(w, "second")
 			must(w.T, l.check(w, tick, "bcdefgh 700"))
 			must(w.T, l.check(w, later, "abcdefgh 80"))
+		}, l.options()...)
+	}
+}
+
+// Sample: integration/samples/staging.go.
+func TestStagingSamplePublishesOneListPerRunThroughSequence(t *testing.T) {
+	for _, partitions := range []int{0, 2} {
+		l := newPriceList(partitions, "abcd")
+		singletontest.Test(t, func(w *singletontest.World) {
+			must(w.T, sequence.Run(sequence.Sample{
+				Schedule: everyHour,
+				Deliver:  sequence.InWorld(w, l.spec, l.program),
+				Check: func(s sequence.State) (err error) {
+					for _, tick := range s.Ticks {
+						err = errors.Join(err, l.check(w, tick, "abcd 4"))
+					}
+					return err
+				},
+			}))
 		}, l.options()...)
 	}
 }

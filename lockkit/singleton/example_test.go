@@ -43,7 +43,7 @@ func ExampleDo() {
 	// duplicate <nil>
 }
 
-// This job sums the orders in its interval, two per page. The first invocation yields after
+// This job sums a fixed list of orders, two per page. The first invocation yields after
 // two pages. The second resumes from the cursor and commits the last page.
 func ExampleRun_Checkpoint() {
 	ctx := context.Background()

@@ -53,9 +53,9 @@ func (p *rowPlan) insertUntil(now time.Time) {
 	}
 }
 
-func (p *rowPlan) dueAt(tick time.Time) (ids []int) {
+func (p *rowPlan) dueIn(since, tick time.Time) (ids []int) {
 	for i, r := range p.rows[:p.inserted] {
-		if !r.stamp.After(tick.Add(-p.Delay)) {
+		if due := r.stamp.Add(p.Delay); due.After(since) && !due.After(tick) {
 			ids = append(ids, i+1)
 		}
 	}
@@ -68,6 +68,14 @@ func (s State) CheckRows(ids []int) error {
 		return fmt.Errorf("processed the rows %v, want %v", got, s.Rows)
 	}
 	return nil
+}
+
+// CheckResentRows is like CheckRows, but expects the rows of the forced rerun twice. It is for samples
+// whose text says that a forced rerun sends its messages again.
+func (s State) CheckResentRows(ids []int) error {
+	s.Rows = slices.Concat(s.Rows, s.rerunRows)
+	slices.Sort(s.Rows)
+	return s.CheckRows(ids)
 }
 
 // CheckTicks returns an error unless the times, in any order, name each of the state's ticks exactly once.

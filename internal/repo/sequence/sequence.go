@@ -60,6 +60,8 @@ type State struct {
 	Ticks []time.Time
 	// Rows lists the IDs of the rows that the job must have processed, in ascending order.
 	Rows []int
+
+	rerunRows []int // the rows that the forced rerun has processed again
 }
 
 // step holds the events of a Step.
@@ -100,7 +102,10 @@ func Run(s Sample) error {
 		}
 
 		state.Step = step.name
-		state.Rows = rows.dueAt(state.Completed)
+		state.Rows = rows.dueIn(time.Time{}, state.Completed)
+		if step.name == ForcedRerun {
+			state.rerunRows = rows.dueIn(s.Schedule(0), s.Schedule(3))
+		}
 		if err := s.Check(state); err != nil {
 			return fmt.Errorf("after %s: %w", step.name, err)
 		}
