@@ -7,6 +7,9 @@
 //		// Process the interval (run.Since, run.Tick].
 //	}
 //
+// After missed ticks, the handler runs only once, and must do the work of those ticks. See "Kinds of
+// handler" in docs/jobs.md.
+//
 // Declare the job's settings in a package that the CDK app also imports:
 //
 //	var InvoiceReminder = job.Spec{Name: "invoice-reminder", Schedule: "rate(1 hour)"}
@@ -18,7 +21,8 @@
 //		solotick.Start(jobs.InvoiceReminder, r.remind)
 //	}
 //
-// An existing function keeps its handler, triggers and deployment tool with [Wrap]:
+// An existing function keeps its handler, triggers and deployment tool with [Wrap], after you
+// have run `solotick install` in its account:
 //
 //	func main() { lambda.Start(solotick.Wrap(handler)) }
 //
