@@ -212,3 +212,9 @@ func TestStuckHandlerIsReported(t *testing.T) {
 		t.Error("the test ended before the handler returned")
 	}
 }
+
+// This test is not in example_test.go, because godoc shows that whole file only if it has no tests.
+func TestExample(t *testing.T) {
+	yourTest = t
+	Example()
+}
