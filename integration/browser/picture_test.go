@@ -18,7 +18,7 @@ const stopBeforeTick = `(request => {
 	};
 })(requestAnimationFrame), ""`
 
-// TestPictureOfJobs takes the screenshots of the README and the on-call guide. `make picture` copies them to docs.
+// TestPictureOfJobs takes the screenshots of the on-call guide. `make picture` copies them to docs.
 func TestPictureOfJobs(t *testing.T) {
 	d := newDeployed(t, 22*time.Hour, 0, "cache-warm expire-carts payouts", "billing-export", "fx-rates", "send-reminders", "search-reindex", "cache-warm", "expire-carts", "payouts")
 	p := open(t)

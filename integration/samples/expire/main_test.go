@@ -40,6 +40,10 @@ func TestCatchesUpAfterMissedTicks(t *testing.T) {
 }
 
 func TestSurvivesCrashes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: injects faults at each request")
+	}
+
 	ticks := singletontest.Ticks(tick, tick.Add(time.Hour))
 	t.Log(singletontest.CrashEverywhere(t, spec, program, check, ticks, singletontest.Setup(setup)))
 }

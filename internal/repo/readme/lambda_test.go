@@ -121,9 +121,13 @@ func wantBalance(t *testing.T, want int64, scenario func(*testing.T, *conflicts.
 func TestLambdaLosesNoUpdates(t *testing.T) {
 	const calls, crashAt = 500, 100
 
-	for name, meanGap := range map[string]time.Duration{"ten a second": 100 * time.Millisecond, "simultaneous": 0} {
+	for name, meanGap := range map[string]time.Duration{
+		"one a second": time.Second,
+		"ten a second": 100 * time.Millisecond,
+		"simultaneous": 0,
+	} {
 		t.Run(name, func(t *testing.T) {
-			if meanGap == 0 {
+			if meanGap < time.Second {
 				slow.SkipIfShort(t)
 				slow.SkipIfRace(t)
 			}
@@ -159,6 +163,9 @@ func TestLambdaLosesNoUpdates(t *testing.T) {
 			t.Logf("%d of %d calls succeeded", succeeded.Load(), calls)
 			if balance != succeeded.Load() {
 				t.Errorf("balance = %d, want %d", balance, succeeded.Load())
+			}
+			if balance < crashAt {
+				t.Error("no call succeeded after the crash")
 			}
 			if balance != holders.Load()-1 {
 				t.Errorf("balance = %d, want a credit from all but one of the %d holders", balance, holders.Load())
