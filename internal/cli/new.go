@@ -27,6 +27,8 @@ If you run the command in the root of a Go module, it adds the job to that
 module instead. It never modifies existing files, but prints the edits that you
 need to make.`
 
+const libraryGuide = "https://github.com/solotick/solotick/blob/main/docs/deploy.md#get-the-library"
+
 func newNew(c Console) *cobra.Command {
 	return &cobra.Command{
 		Use:     "new NAME",
@@ -84,12 +86,17 @@ func (c Console) printCreated(created *starter.Result, source starter.Source) {
 	for _, name := range created.Files {
 		fmt.Fprintln(c.Out, "  "+path.Join(created.Dir, name))
 	}
+	if source.Release == "" {
+		fmt.Fprintln(c.Out, "To build on a machine without your solotick clone, see "+libraryGuide)
+	}
+
 	if len(created.Edits) > 0 {
 		fmt.Fprintln(c.Out, "Edit these files:")
 	}
 	for _, l := range created.Edits {
 		fmt.Fprintf(c.Out, "  %s: %s\n", l.Path, strings.ReplaceAll(l.Add, "\n", "\n    "))
 	}
+
 	fmt.Fprintln(c.Out, "Next steps:")
 	lines := nextSteps(created, source)
 	for _, line := range lines {

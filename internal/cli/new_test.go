@@ -93,7 +93,7 @@ func TestNewUsesCloneThatBuiltIt(t *testing.T) {
 	if !exists("letters/go.sum") {
 		t.Error("go mod tidy did not run")
 	}
-	for _, want := range []string{"  letters/functions/letters/main.go\n", "  cd letters\n  solotick up\n"} {
+	for _, want := range []string{"  letters/functions/letters/main.go\n", "  cd letters\n  solotick up\n", "docs/deploy.md#get-the-library\n"} {
 		if !strings.Contains(stdout.String(), want) {
 			t.Errorf("%q not found in:\n%s", want, &stdout)
 		}
