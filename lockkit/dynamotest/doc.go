@@ -36,7 +36,8 @@
 //     writes. Use conditional writes to avoid repeating work.
 //   - Other operations, such as PartiQL and UpdateTable, return UnknownOperationException.
 //   - CreateTable rejects a global index with several partition or sort attributes.
-//   - Legacy parameters, such as Expected and KeyConditions, return ValidationException.
+//   - Legacy parameters, such as Expected and QueryFilter, return ValidationException. The exception
+//     is KeyConditions, which Query supports.
 //   - Signatures and permissions are not checked. Request field names are case-insensitive.
 //   - Throttling, including partial batches, and conflicts occur only when injected.
 //   - Items expire only when you call [DB.Expire].

@@ -2,6 +2,7 @@ package dynamotest
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 )
 
@@ -120,6 +121,9 @@ func FuzzRequest(f *testing.F) {
 		`{"ClientRequestToken":"t","TransactItems":[{"Put":{"TableName":"table","Item":{"pk":{"S":"x"}}}},{"ConditionCheck":{"TableName":"table","Key":{"pk":{"S":"y"}},"ConditionExpression":"attribute_exists(pk)"}}]}`,
 	} {
 		f.Add(uint8(i), []byte(seed))
+	}
+	for _, values := range []string{`[{"S":"x"}]`, `[null]`, `[{"N":"x"}]`} {
+		f.Add(uint8(slices.Index(operations, "Query")), []byte(`{"TableName":"table","KeyConditions":{"pk":{"ComparisonOperator":"EQ","AttributeValueList":`+values+`}}}`))
 	}
 	f.Fuzz(func(t *testing.T, operation uint8, body []byte) {
 		db := New()

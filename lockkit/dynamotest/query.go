@@ -10,6 +10,7 @@ import (
 type queryRequest struct {
 	readRequest
 	KeyConditionExpression *string
+	KeyConditions          keyConditions // hides the field of legacy, which would reject the parameter
 	ScanIndexForward       *bool
 }
 
@@ -18,10 +19,7 @@ func (r *queryRequest) run(db *DB) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.KeyConditionExpression == nil {
-		return nil, validation("Either the KeyConditions or KeyConditionExpression parameter must be specified in the request.")
-	}
-	condition, err := b.expression(keyParameter, r.KeyConditionExpression)
+	condition, err := r.keyCondition(b)
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +43,20 @@ func (r *queryRequest) run(db *DB) (any, error) {
 	}
 	backward := r.ScanIndexForward != nil && !*r.ScanIndexForward
 	return plan.page(r.readRequest, plan.items.query(partition, within, plan.start, backward)), nil
+}
+
+// keyCondition returns the key condition from whichever of its two parameters is set.
+func (r *queryRequest) keyCondition(b *binder) (expr, error) {
+	switch {
+	case r.KeyConditions != nil && r.KeyConditionExpression != nil:
+		return nil, validation("Can not use both expression and non-expression parameters in the same request: Non-expression parameters: {KeyConditions} Expression parameters: {KeyConditionExpression}")
+	case r.KeyConditions != nil:
+		return r.KeyConditions.expression()
+	case r.KeyConditionExpression != nil:
+		return b.expression(keyParameter, r.KeyConditionExpression)
+	default:
+		return nil, validation("Either the KeyConditions or KeyConditionExpression parameter must be specified in the request.")
+	}
 }
 
 // maxSegments is the maximum number of segments in a parallel scan.
