@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"reflect"
 	"slices"
@@ -133,5 +134,18 @@ func TestServeRequiresLoopback(t *testing.T) {
 		if err != nil && (!strings.Contains(err.Error(), `"`+address+`"`) || !strings.Contains(err.Error(), "such as 127.0.0.1:0")) {
 			t.Errorf("%q: the error lacks the value or the remedy: %v", address, err)
 		}
+	}
+}
+
+func TestEndpointRejectsOversizedRequestWithoutReadingItAll(t *testing.T) {
+	body := strings.NewReader(strings.Repeat(" ", 17<<20))
+	response := httptest.NewRecorder()
+	New(nil, "locks", func(Call) {}).ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", body))
+
+	if response.Code != http.StatusRequestEntityTooLarge {
+		t.Errorf("got status %d, want 413", response.Code)
+	}
+	if body.Len() == 0 {
+		t.Error("the endpoint read the whole request")
 	}
 }
