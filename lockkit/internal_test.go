@@ -3,6 +3,7 @@ package lockkit
 import (
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -181,6 +182,19 @@ func TestEitherClockEndsALease(t *testing.T) {
 	} {
 		if got := timeLeft(lease*9/10, clock.Instant{Mono: c.monotonic, Wall: c.wall}, clock.Instant{}); got != c.left {
 			t.Errorf("%s: %s left, want %s", c.name, got, c.left)
+		}
+	}
+}
+
+func TestAdaptivePauseIsShorterOnlyAfterOwnerChanges(t *testing.T) {
+	p := newPolling(0, func() float64 { return 0.5 })
+	for i, poll := range []struct {
+		owner string
+		want  time.Duration
+	}{{"a", 2 * time.Second}, {"a", 2 * time.Second}, {"b", 400 * time.Millisecond}, {"b", 2 * time.Second}} {
+		p.observe(&record{owner: poll.owner, version: strconv.Itoa(i), lease: time.Minute}, clock.Instant{})
+		if got := p.averagePause(16 * time.Second); got != poll.want {
+			t.Errorf("poll %d: got a pause of %s, want %s", i, got, poll.want)
 		}
 	}
 }

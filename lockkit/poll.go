@@ -2,6 +2,7 @@ package lockkit
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/solotick/solotick/internal/base/clock"
@@ -184,10 +185,8 @@ func (p *polling) advance(now, d time.Duration) time.Duration {
 
 // insertPoll returns the time of the next poll for WithAdaptivePolling. Unlike advance, it keeps
 // the planned poll, whose timing determines how soon the takeover countdown starts.
-//
-// The pause grows slowly, because new waiters poll more often and would starve the older ones.
 func (p *polling) insertPoll(now, waited time.Duration) time.Duration {
-	average := max(waited/8, 20*time.Millisecond)
+	average := p.averagePause(waited)
 	pause := time.Duration((0.5 + p.random()) * float64(average))
 	if now+pause+average/2 >= p.planned { // the planned poll is soon enough
 		return p.planned
@@ -195,6 +194,20 @@ func (p *polling) insertPoll(now, waited time.Duration) time.Duration {
 
 	p.inserted = now + pause
 	return p.inserted
+}
+
+// averagePause returns the average time between adaptive polls.
+//
+// New waiters poll more often, and would starve the older ones. While the lock changes hands, the
+// pause therefore grows only with the square root of the wait. It must still grow, or a large burst
+// of waiters would keep exceeding DynamoDB's read limit for one key.
+func (p *polling) averagePause(waited time.Duration) time.Duration {
+	pause := waited / 8
+	if p.ownerChanged {
+		const afterOneSecond = float64(100 * time.Millisecond)
+		pause = min(pause, time.Duration(afterOneSecond*math.Sqrt(waited.Seconds())))
+	}
+	return max(pause, 20*time.Millisecond)
 }
 
 // discardInserted forgets an inserted poll that failed, and therefore says nothing about renewals.

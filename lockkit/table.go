@@ -129,11 +129,12 @@ func WithPollInterval(d time.Duration) Option {
 
 // WithAdaptivePolling makes Acquire notice a release soon, which suits locks that are held
 // briefly. Acquire polls about every 20 ms at first, and then after about an eighth of the time
-// that it has waited, until it has slowed to the default schedule. A takeover still requires a
-// whole lease without a renewal.
+// that it has waited, until it has slowed to the default schedule. It slows down less while the
+// lock keeps changing hands. A takeover still requires a whole lease without a renewal.
 //
-// A wait of one second costs about 20 reads, and a long wait about 50 more than the default, so
-// use a table with on-demand capacity. A transient failure of an extra poll does not end the wait.
+// A wait of one second costs about 20 reads, and a long wait for one holder about 50 more than the
+// default, so use a table with on-demand capacity. A transient failure of an extra poll
+// does not end the wait.
 //
 // A nonzero [WithPollInterval] overrides this option, in either order.
 func WithAdaptivePolling() Option {

@@ -42,12 +42,51 @@ func TestShortWaits(t *testing.T) {
 	}
 }
 
+// TestBusyLock measures the longest wait for a lock that keeps changing hands.
+func TestBusyLock(t *testing.T) {
+	for _, load := range []struct {
+		what       string
+		callers    int
+		gap, limit time.Duration
+	}{
+		{what: "last of 100 simultaneous callers", callers: 100, limit: 4900 * time.Millisecond},
+		{what: "longest wait at 23 callers a second", callers: 1000, gap: time.Second / 23, limit: 20 * time.Second},
+	} {
+		const maxRequests = 35
+		callers := scaled(load.callers, 10)
+		var longest []time.Duration
+		var requests []int
+		for i := range scaled[uint64](9, 1) {
+			waits, sent := runCallers(t, *seed+i, 10*time.Second, callers, load.gap, lockkit.WithAdaptivePolling())
+			longest = append(longest, slices.Max(waits))
+			requests = append(requests, sent)
+		}
+
+		slices.Sort(longest)
+		slices.Sort(requests)
+		wait := longest[len(longest)/2]
+		perCaller := float64(requests[len(requests)/2]) / float64(callers)
+		report(t, row{
+			goalPolling, load.what + ", WithAdaptivePolling", fmt.Sprintf("median ≤ %s, with ≤ %d requests per caller", load.limit, maxRequests),
+			fmt.Sprintf("%s, with %.1f requests", wait, perCaller), check(wait <= load.limit && perCaller <= maxRequests),
+		})
+	}
+}
+
 // callerWaits returns the sorted waits of callers that arrive at random, with the given average gap.
 func callerWaits(t *testing.T, seed uint64, lease time.Duration, callers int, gap time.Duration, opts ...lockkit.Option) []time.Duration {
 	t.Helper()
-	waits := make([]time.Duration, callers)
+	waits, _ := runCallers(t, seed, lease, callers, gap, opts...)
+	return waits
+}
+
+// runCallers is like callerWaits, but also counts the requests of all callers.
+func runCallers(t *testing.T, seed uint64, lease time.Duration, callers int, gap time.Duration, opts ...lockkit.Option) (waits []time.Duration, requests int) {
+	t.Helper()
+	waits = make([]time.Duration, callers)
 	synctest.Test(t, func(t *testing.T) {
 		m := conflicts.New(t, 0, seed)
+		m.DB.ResetRequests()
 		arrivals := rand.New(rand.NewPCG(seed, 1))
 
 		var running sync.WaitGroup
@@ -70,10 +109,11 @@ func callerWaits(t *testing.T, seed uint64, lease time.Duration, callers int, ga
 			})
 		}
 		running.Wait()
+		requests = len(m.DB.Requests())
 	})
 
 	slices.Sort(waits)
-	return waits
+	return waits, requests
 }
 
 // TestShortWaitReads counts the reads of a process whose lock is released after one second.
