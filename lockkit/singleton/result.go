@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 )
@@ -106,7 +107,8 @@ type Result struct {
 	RequestID string               `json:"request_id,omitempty"`
 	Warning   string               `json:"warning,omitempty"`
 	// Error is the run's error message, truncated to 2048 bytes. The lock item stores up to 120
-	// bytes of its cause.
+	// bytes of its cause. In both, *** replaces the passwords and secret query parameters of URLs.
+	// The error that the run returns is not changed.
 	Error string `json:"error,omitempty"`
 
 	Partition     *int `json:"partition,omitempty"`      // set if the run is for one partition
@@ -172,7 +174,7 @@ func (r *Result) warn(text string) {
 	if r.Warning != "" {
 		r.Warning += "; "
 	}
-	r.Warning += text
+	r.Warning += errtext.Mask(text)
 }
 
 func (r *Result) setCommitted(run *Run) { r.Committed, r.Marked = true, !run.Tick.IsZero() }

@@ -1,5 +1,5 @@
-// Package errtext rewrites a run's error for an operator. Logs, events and Go's error values keep
-// the original text.
+// Package errtext rewrites a run's error for an operator. [Mask] applies before an error is logged or
+// stored, and [Plain] when it is shown. Go's error values keep the original text.
 package errtext
 
 import (

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/logline"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -72,14 +73,16 @@ func (p *logPrinter) flush(process string, response *lambda.Result) {
 	delete(p.pending, process)
 }
 
+// repeats reports whether a log line only repeats the response. It masks both errors, because a
+// response is exact, and whether the log is masked depends on the function's version of the library.
 func repeats(raw string, line logline.Line, response lambda.Result) bool {
 	switch result := line.Result; {
 	case response.FunctionError == "":
 		return result != nil && result.Outcome != "" && result.Outcome == outcomeOf(response)
 	case result != nil && result.Stack != "":
-		return strings.HasSuffix(result.Error, response.ErrorMessage)
+		return strings.HasSuffix(errtext.Mask(result.Error), errtext.Mask(response.ErrorMessage))
 	case result != nil:
-		return result.Error != "" && strings.Contains(response.ErrorMessage, result.Error)
+		return result.Error != "" && strings.Contains(errtext.Mask(response.ErrorMessage), errtext.Mask(result.Error))
 	default:
 		payload := string(bytes.TrimSpace(response.Payload))
 		return payload != "" && strings.HasSuffix(cmp.Or(line.Message, raw), payload)

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
@@ -145,7 +146,7 @@ func failedLetter(m types.Message) why.Letter {
 	tick := invocation.TickOf(record.RequestPayload)
 	return why.Letter{
 		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Attempts: request.ApproximateInvokeCount,
-		Error: message, RequestID: request.RequestID, At: record.Timestamp,
+		Error: errtext.Mask(message), RequestID: request.RequestID, At: record.Timestamp,
 	}
 }
 

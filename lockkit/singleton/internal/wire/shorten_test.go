@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/base/itemloop"
 )
 
 func TestShortenErrorKeepsCause(t *testing.T) {
@@ -26,14 +28,43 @@ func TestShortenErrorKeepsCause(t *testing.T) {
 	}
 }
 
+const iamDenial = "User: arn:aws:sts::123456789012:assumed-role/shop-RefillRole-1A2B3C4D5E6F/refill is not authorized to perform: dynamodb:UpdateItem " +
+	"on resource: arn:aws:dynamodb:us-east-1:123456789012:table/orders because no identity-based policy allows the dynamodb:UpdateItem action"
+
+func TestShortenErrorKeepsDeniedAction(t *testing.T) {
+	const action = "not authorized to perform: dynamodb:UpdateItem"
+	longestBlame := len(itemloop.Blame(strings.Repeat("k", 36)))
+
+	for sdk, err := range map[string]error{
+		"Go":      fmt.Errorf("refill: %w", errors.New("api error AccessDeniedException: "+iamDenial)),
+		"Python":  errors.New("ClientError: An error occurred (AccessDeniedException) when calling the UpdateItem operation: " + iamDenial),
+		"Node.js": errors.New("AccessDeniedException: " + iamDenial),
+	} {
+		for limit, want := range map[int]string{MaxError: action + " on resource: …table/orders", MaxError - longestBlame: action} {
+			if got := ShortenError(err.Error(), err, limit); !strings.Contains(got, want) {
+				t.Errorf("%s: got %q, want it to contain %q", sdk, got, want)
+			}
+		}
+	}
+}
+
+func TestShortenErrorMasksBeforeCutting(t *testing.T) {
+	for n := range 2 * MaxError {
+		err := errors.New(strings.Repeat("a", n) + " postgres://app:ZZZZZZZZ@db " + strings.Repeat("b", 2*MaxError-n))
+		if got := ShortenError(err.Error(), err, MaxError); strings.Contains(got, "Z") {
+			t.Fatalf("got a part of the password: %q", got)
+		}
+	}
+}
+
 func FuzzShortenErrorMarksEveryCut(f *testing.F) {
 	long := strings.Repeat("é\xff", 90)
-	for _, parts := range [][3]string{{"", "", ""}, {long, "a", ""}, {"a", long, "b"}, {long, long, long}, {"", "a", long}, {long, "", ""}} {
+	for _, parts := range [][3]string{{"", "", ""}, {long, "a", ""}, {"a", long, "b"}, {long, long, long}, {"", "a", long}, {long, "", ""}, {long, iamDenial, ""}} {
 		f.Add(parts[0], parts[1], parts[2], uint8(0))
 	}
 	f.Fuzz(func(t *testing.T, before, cause, after string, extra uint8) {
 		err, limit := fmt.Errorf("%s%w%s", before, errors.New(cause), after), MaxError/2+int(extra)
-		whole, got := strings.ToValidUTF8(err.Error(), "\uFFFD"), ShortenError(err.Error(), err, limit)
+		whole, got := errtext.Mask(strings.ToValidUTF8(err.Error(), "\uFFFD")), ShortenError(err.Error(), err, limit)
 		if len(got) > limit || !utf8.ValidString(got) || (got != whole && !strings.Contains(got, cut.Mark)) {
 			t.Errorf("%q in %d bytes: %q", whole, limit, got)
 		}

@@ -1,0 +1,120 @@
+package errtext
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	// mask differs from the mark of a cut, which tells reports to look for the whole error.
+	mask = "***"
+	// urlEnd holds the characters that end a URL in a message.
+	urlEnd = " \t\r\n\""
+)
+
+var (
+	// quotedWord matches a Go string literal or a shell word.
+	quotedWord = regexp.MustCompile(`^(?:"(?:\\.|[^"\\])*"|(?:'[^']*'|\\'|[^\s"'\\])+)`)
+	// port matches the text after a colon if the colon follows a host instead of a user name.
+	port = regexp.MustCompile(`^(?:\d*/|\d{2,5}[?#,;')])`)
+)
+
+// Mask replaces the passwords and secret query parameters of the URLs in text. It takes linear time.
+// Call it before shortening the text, because a cut URL may not be recognized.
+//
+// Item keys and cursors that solotick quotes stay exact, because operators and commands use them.
+// Mask finds them by their wording, because an error that has passed through a client is only text.
+func Mask(text string) string {
+	var masked strings.Builder
+	copied := 0
+	for i := 0; i < len(text); i++ {
+		var start, end int // of a secret, relative to i
+		switch text[i] {
+		case ' ':
+			i += positionLength(text[i+1:])
+		case ':':
+			start, end = findPassword(text[i:])
+		case '?', '&', ';':
+			start, end = findSecretValue(text[i:])
+		}
+
+		if start < end {
+			masked.WriteString(text[copied : i+start])
+			masked.WriteString(mask)
+			copied = i + end
+			i = copied - 1
+		}
+	}
+	return masked.String() + text[copied:]
+}
+
+// positionLength returns the length of the phrase with an item key or cursor that starts text, or 0.
+func positionLength(text string) int {
+	for _, phrase := range []string{`(item "`, `the key is "`, `the token is "`, `the cursor is "`, "--set-cursor "} {
+		if strings.HasPrefix(text, phrase) {
+			start := len(strings.TrimSuffix(phrase, `"`))
+			return start + len(quotedWord.FindString(text[start:]))
+		}
+	}
+	return 0
+}
+
+// findPassword returns the bounds of the password if text starts with "://USER:PASSWORD@". It accepts
+// unescaped punctuation in the password, which is a common cause of the error itself.
+func findPassword(text string) (start, end int) {
+	address, isURL := strings.CutPrefix(text, "://")
+	if !isURL {
+		return 0, 0
+	}
+	address, _, _ = strings.Cut(address, "://") // no text is searched for two URLs
+
+	user, rest, _ := strings.Cut(beforeAny(address, urlEnd), ":")
+	firstAt := strings.IndexByte(rest, '@')
+	if firstAt < 0 || strings.ContainsAny(user, "/?['") || port.MatchString(rest) {
+		return 0, 0
+	}
+
+	lastAt := firstAt + strings.LastIndexByte(beforeAny(rest[firstAt:], "/"), '@')
+	start = len("://") + len(user) + len(":")
+	return start, start + lastAt
+}
+
+// findSecretValue returns the bounds of the value if text starts with a separator and a secret parameter.
+func findSecretValue(text string) (start, end int) {
+	name := beforeAny(text[1:], urlEnd+"=?&;")
+	rest, hasValue := strings.CutPrefix(text[1+len(name):], "=")
+	if !hasValue || !isSecret(name) {
+		return 0, 0
+	}
+
+	value := beforeAny(rest, urlEnd+"'&")
+	value = strings.TrimRight(value, `.,:;)]}>\`) // the message's own punctuation
+	start = len(text) - len(rest)
+	return start, start + len(value)
+}
+
+// isSecret reports whether a query parameter's name suggests a credential.
+func isSecret(name string) bool {
+	name = strings.ToLower(name)
+	name = strings.ReplaceAll(name, "_", "")
+	name = strings.ReplaceAll(name, "-", "")
+	endsWith := func(suffixes ...string) bool {
+		return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
+	}
+
+	if endsWith("pagetoken", "nexttoken", "continuationtoken", "paginationtoken") {
+		return false
+	}
+	return slices.Contains([]string{"auth", "jwt", "key", "pass", "pwd", "sig"}, name) ||
+		endsWith("password", "passwd", "secret", "signature", "token") ||
+		endsWith("accesskey", "apikey", "appkey", "authkey", "privatekey", "secretkey", "subscriptionkey")
+}
+
+// beforeAny returns the text before the first of the characters, or all of it.
+func beforeAny(text, characters string) string {
+	if i := strings.IndexAny(text, characters); i >= 0 {
+		return text[:i]
+	}
+	return text
+}

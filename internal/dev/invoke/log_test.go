@@ -1,0 +1,25 @@
+package invoke
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+)
+
+func TestLogOmitsMaskedCopyOfResponse(t *testing.T) {
+	for name, fields := range map[string]string{
+		"error":         `"error":"dial redis://:***@cache"`,
+		"panic":         `"error":"panic: dial redis://:***@cache","stack":"main.go:1"`,
+		"older library": `"error":"dial redis://:hunter2@cache"`,
+	} {
+		var out strings.Builder
+		p := logPrinter{out: &out, pending: map[string][]string{}}
+		p.observe(lambda.Event{Kind: lambda.EventLog, Line: `{"level":"ERROR","msg":"run ended","job":"a","outcome":"failed",` + fields + `}`})
+		p.observe(lambda.Event{Kind: lambda.EventEnded, Result: &lambda.Result{FunctionError: "Error", ErrorMessage: "dial redis://:hunter2@cache"}})
+
+		if strings.Contains(out.String(), "redis") {
+			t.Errorf("%s: the log repeats the response: %s", name, &out)
+		}
+	}
+}
