@@ -52,7 +52,8 @@ var errStackStuck = errors.New("CloudFormation cannot delete the stack")
 // Package check deletes its own schedules, which also delete themselves after firing.
 func (v *verification) cleanUp(ctx context.Context) error {
 	fmt.Println("Deleting the resources. This can take several minutes, and Ctrl-C does not stop it.")
-	fmt.Println("If it cannot finish, run:")
+	fmt.Println("If your credentials expire, sign in again in another terminal.")
+	fmt.Println("If the cleanup cannot finish, run these commands with valid credentials:")
 	resources := v.resources()
 	for _, r := range resources {
 		v.printCommand(r.command, r.name)

@@ -123,5 +123,6 @@ func (v *verification) printReport() {
 		fmt.Printf("PASSED (%s).\n", v.target())
 		return
 	}
+	fmt.Println(`In a bug report, also attach the failed step's errors and any "broken" lines, after you remove private data.`)
 	fmt.Printf("NOT PASSED (%s). The errors appear before this report.\n", v.target())
 }

@@ -262,7 +262,7 @@ func (a *account) SimulatePrincipalPolicy(_ context.Context, in *iam.SimulatePri
 			return nil, err
 		}
 		decision := iamtypes.PolicyEvaluationDecisionTypeImplicitDeny
-		if may {
+		if may && !strings.Contains(r.Resource, ":log-stream:") { // IAM's simulator reportedly denies every log stream
 			decision = iamtypes.PolicyEvaluationDecisionTypeAllowed
 		}
 		organization := &iamtypes.OrganizationsDecisionDetail{AllowedByOrganizations: a.scp == nil || a.scp(r.Context)}

@@ -184,7 +184,7 @@ func TestChecksDetectInjectedFaults(t *testing.T) {
 			func(a *account) { delete(a.handlers, "f-report"); a.crash = "f-report" }, "function", "report", []string{"SOLOTICK_LOCK_TABLE is not set"},
 		},
 		"a schedule that does not fire": {
-			func(a *account) { a.deny["Deliver"] = true }, "fires", "report", []string{"4m0s; got none"},
+			func(a *account) { a.deny["Deliver"] = true }, "fires", "report", []string{"4m0s; got none", "logs:CreateLogStream", "logs:PutLogEvents"},
 		},
 		"a line that is not counted": {
 			func(a *account) { a.deny["Count"] = true }, "metric", "report", []string{"Runs", "duplicate", "5m0s", "got no data"},

@@ -131,7 +131,7 @@ func (s *Stack) recentLines(ctx context.Context, j *InspectedJob) (lines []logLi
 	case err != nil:
 		return fail(requestFailed(err, "logs:FilterLogEvents"))
 	case len(lines) == 0 && ownRun:
-		return fail(broken("a run's log line in "+j.Logs, "none"))
+		return fail(broken("a run's log line in "+j.Logs, noLogLine))
 	case len(lines) == 0:
 		return fail(notTried("no run was logged in the last %d days", int(logHistory.Hours()/24)))
 	}

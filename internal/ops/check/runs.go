@@ -13,6 +13,7 @@ import (
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/ops/invocation"
@@ -29,6 +30,9 @@ const (
 	// up to one minute.
 	logTimeout   = 4 * time.Minute
 	pollInterval = 5 * time.Second
+
+	// noLogLine reports a missing log line, which is the only sign of missing log permissions.
+	noLogLine = "none; check that the function's role has logs:CreateLogStream and logs:PutLogEvents"
 )
 
 // testRun is a run that the check started.
@@ -82,7 +86,7 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 		return noRun(requestFailed(err, "lambda:InvokeFunction"))
 	}
 	if out.Failed != "" {
-		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", out.Failed, out.Report().Message)))
+		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", out.Failed, errtext.Mask(out.Report().Message))))
 	}
 	var r testRun
 	if err := json.Unmarshal(out.Payload, &r.result); err != nil || r.result.Outcome == "" {
@@ -167,7 +171,7 @@ func (s *Stack) fire(ctx context.Context, j *InspectedJob) testRun {
 			return noRun(notTried("interrupted"))
 		}
 	}
-	return noRun(broken("the test schedule to produce a logged run within "+logTimeout.String(), "none"))
+	return noRun(broken("the test schedule to produce a logged run within "+logTimeout.String(), noLogLine+", and that the schedule's role can invoke the function"))
 }
 
 // logLine is a parsed "run ended" line.

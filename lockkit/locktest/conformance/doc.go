@@ -7,7 +7,8 @@
 //	}
 //
 // [Endpoint] checks individual DynamoDB responses, one behavior per subtest. [Locks] runs
-// lockkit against the endpoint with one-second leases. [Run] does both.
+// lockkit against the endpoint with three-second leases, which tolerate a round trip of 250 ms.
+// [Run] does both.
 //
 // Each function creates an on-demand table with a random name and deletes it afterward. No
 // other table is touched. In addition to lockkit's permissions, the client must be able to

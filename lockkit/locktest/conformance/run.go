@@ -56,7 +56,7 @@ func Endpoint(t *testing.T, newClient func(testing.TB) *dynamodb.Client, opts ..
 	run(t, newClient, endpointChecks(), opts)
 }
 
-// Locks is like [Run] but runs only the checks that use lockkit. It takes a few seconds.
+// Locks is like [Run] but runs only the checks that use lockkit. It takes about ten seconds.
 func Locks(t *testing.T, newClient func(testing.TB) *dynamodb.Client, opts ...Option) {
 	t.Helper()
 	run(t, newClient, lockChecks(), opts)
