@@ -162,3 +162,39 @@ func TestReplacedTriggerOfGoJobNamesFailedTick(t *testing.T) {
 		}
 	})
 }
+
+func TestNoticeOfCorrectRenameDoesNotDenyCopiedProgress(t *testing.T) {
+	for name, c := range map[string]struct {
+		f       simulation.Function
+		overlap time.Duration // for which both rules exist
+	}{
+		"Go job":                 {f: simulation.Function{Runtime: simulation.GoStart}},
+		"long job":               {f: simulation.Function{Spec: longSpec}},
+		"old rule deleted later": {f: simulation.Function{Spec: longSpec}, overlap: 10 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.f.Schedule = simulation.Hourly
+			c.f.Items = 1
+			afterFirstTick(t, &c.f, func(s *simulation.Installation, old *simulation.Function) {
+				oldLock := s.Job("export").Spec.Name
+				s.Want(exitOK, "pause export --reason rename")
+				renamed := s.Deploy(&simulation.Function{Name: "orders", Schedule: old.Schedule, Runtime: old.Runtime, Spec: old.Spec, Items: 1})
+				s.Want(exitOK, "progress orders --reason rename --yes --start-from "+oldLock)
+				s.Pass(c.overlap)
+				s.DeleteTrigger(old.Name)
+				s.DeleteFunction(old)
+				s.PassTicks(renamed, 1)
+
+				text := s.WantMessages("export disappeared")
+				if denial := regexp.MustCompile("(without|lacks) that job's progress").FindString(text); denial != "" {
+					s.Errorf("the notice says %q:\n%s", denial, text)
+				}
+				if !strings.Contains(text, "you have copied") {
+					s.Errorf("the notice does not allow for the copy:\n%s", text)
+				}
+				wantDoneOnce(s, renamed)
+				s.Want(exitOK, "status --check")
+			})
+		})
+	}
+}
