@@ -115,3 +115,23 @@ func RangeTicks(ctx context.Context, c *operator.Client, j catalog.Job, from, to
 	}
 	return c.Ticks(ctx, j, from, to)
 }
+
+// OmittedTick returns a due tick that a range misses only by its seconds, or zero. For example, a range that ends at
+// 02:20 omits a rate's tick of 02:20:07. The selected ticks are the result of [RangeTicks].
+func OmittedTick(ctx context.Context, c *operator.Client, j catalog.Job, selected []time.Time, to time.Time) time.Time {
+	from := to.Truncate(time.Minute)
+	if len(selected) > 0 {
+		last := selected[len(selected)-1]
+		if !last.Before(from) { // a minute has only one tick
+			return time.Time{}
+		}
+		from = last // so that the same schedule applies
+	}
+
+	ticks, _ := RangeTicks(ctx, c, j, from, operator.EndOfPrecision(to)) // a failed read loses only a warning
+	i := slices.IndexFunc(ticks, to.Before)
+	if i < 0 || ticks[i].After(c.Now()) {
+		return time.Time{}
+	}
+	return ticks[i]
+}
