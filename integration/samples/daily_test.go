@@ -1,0 +1,146 @@
+package samples
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/integration/periods"
+	"github.com/solotick/solotick/internal/repo/sequence"
+	"github.com/solotick/solotick/internal/repo/slow"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
+)
+
+func reportDays(ctx context.Context, run *solotick.Run, timeZone, firstDay string, send func(ctx context.Context, day, key string) error) error {
+	first, err := time.Parse(time.DateOnly, firstDay)
+	if err != nil {
+		return fmt.Errorf("invalid FIRST_DAY %q: must be the first day to report, as YYYY-MM-DD", firstDay)
+	}
+	zone, err := time.LoadLocation(timeZone)
+	if err != nil {
+		return err
+	}
+	if run.Tick.IsZero() {
+		return errors.New("this job needs a tick: use --tick now")
+	}
+
+	return solotick.Items(ctx, run, solotick.Loop[string]{
+		List: func(_ context.Context, after string) ([]string, bool, error) {
+			days := endedDays(first, run.Since.In(zone), run.Tick.In(zone))
+			return slices.DeleteFunc(days, func(day string) bool { return day <= after }), false, nil
+		},
+		Key: func(day string) string { return day },
+		Handle: func(ctx context.Context, day, _ string) error {
+			return send(ctx, day, "report/"+day) // the loop's own key changes with the tick
+		},
+	})
+}
+
+// endedDays returns the days that ended between two local times, but none before first.
+// It counts the dates in UTC, because a clock change can skip a local midnight.
+func endedDays(first, since, tick time.Time) (days []string) {
+	start := time.Date(since.Year(), since.Month(), since.Day(), 0, 0, 0, 0, time.UTC)
+	if start.Before(first) {
+		start = first
+	}
+	today := time.Date(tick.Year(), tick.Month(), tick.Day(), 0, 0, 0, 0, time.UTC)
+
+	for day := start; day.Before(today); day = day.AddDate(0, 0, 1) {
+		days = append(days, day.Format(time.DateOnly))
+	}
+	return days
+}
+
+// periodJobs has the kinds of job that the daily and monthly recipes support.
+var periodJobs = []job.Spec{{Name: "go-job"}, {Name: "long-job", FinishWithin: 6 * time.Hour}}
+
+func dailyProgram(story periods.Story, api *periods.Reports) singletontest.Program {
+	return func(p *singletontest.Process) singleton.Work {
+		client := &http.Client{Transport: p.Transport(singletontest.Server(api))}
+		send := func(ctx context.Context, day, key string) error {
+			request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://mail.test", strings.NewReader(`{"day": "`+day+`"}`))
+			if err != nil {
+				return err
+			}
+			request.Header.Set("Idempotency-Key", key)
+
+			response, err := client.Do(request)
+			if err != nil {
+				return err
+			}
+			return response.Body.Close()
+		}
+
+		return func(ctx context.Context, run *solotick.Run) error {
+			return reportDays(ctx, run, story.Zone, story.First, send)
+		}
+	}
+}
+
+// Sample: docs/recipes.md#one-report-for-each-day.
+func TestDailyRecipeSendsEachDayOnce(t *testing.T) {
+	for _, spec := range periodJobs {
+		for _, story := range periods.Days() {
+			t.Run(spec.Name+"/"+story.Zone, func(t *testing.T) {
+				singletontest.Test(t, func(w *singletontest.World) {
+					var api periods.Reports
+					must(w.T, story.Run(sequence.InWorld(w, spec, dailyProgram(story, &api)), api.Check))
+				})
+			})
+		}
+	}
+}
+
+func TestDailyRecipeSurvivesCrashesAndThreeMissedNights(t *testing.T) {
+	slow.SkipIfShort(t)
+	slow.SkipIfRace(t)
+	t.Parallel()
+	story := periods.Days()[0]
+	first := time.Date(2025, 3, 30, 2, 0, 0, 0, time.UTC)
+
+	for _, spec := range periodJobs {
+		var api *periods.Reports
+		singletontest.CrashEverywhere(t, spec,
+			func(p *singletontest.Process) singleton.Work { return dailyProgram(story, api)(p) },
+			func(*singletontest.World) error { return api.Check(story.Through("2025-04-02"), 1) },
+			singletontest.Setup(func(*singletontest.World) { api = new(periods.Reports) }),
+			singletontest.Ticks(first, first.AddDate(0, 0, 4)), alwaysDeliverNextTick())
+	}
+}
+
+func alwaysDeliverNextTick() singletontest.Option {
+	return singletontest.BetweenTicks(func(*singletontest.World, time.Time) {})
+}
+
+func TestDailyRecipeLosesNoDayToInvalidInput(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		var api periods.Reports
+		spec := periodJobs[0]
+		story := periods.Days()[0]
+
+		for _, first := range []string{"", "YYYY-MM-DD", "2025-3-28", "2025-02-30", "2025-03"} {
+			deliver := sequence.InWorld(w, spec, dailyProgram(periods.Story{First: first}, &api))
+			wantErrorText(w.T, periods.Tick(deliver, "2025-03-29T03:00:00Z"), fmt.Sprintf("invalid FIRST_DAY %q", first))
+		}
+		wantErrorText(w.T, w.Deliver(spec, dailyProgram(story, &api), events.Tick{}).Err, "needs a tick")
+
+		must(w.T, periods.Tick(sequence.InWorld(w, spec, dailyProgram(story, &api)), "2025-03-30T02:00:00Z"))
+		must(w.T, api.Check([]string{"2025-03-28", "2025-03-29"}, 0))
+	})
+}
+
+func wantErrorText(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("got the error %v, want one with %s", err, text)
+	}
+}
