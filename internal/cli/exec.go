@@ -36,8 +36,8 @@ The command receives these environment variables:
     SOLOTICK_SINCE  the last completed tick (if any), if you pass --tick
     SOLOTICK_RUN    the fenced DynamoDB endpoint (docs/languages.md#run-api)
 
-Ctrl-C and SIGTERM stop the run. If the run loses its lease, the command is
-killed immediately (exit code 137).
+Ctrl-C and SIGTERM stop the run. If the run loses its lease, the command and
+its child processes are killed immediately (exit code 137).
 
 See docs/limits.md#exec.`,
 		Example: `  solotick --table locks exec backup -- ./backup.sh /srv
@@ -87,7 +87,7 @@ See docs/limits.md#exec.`,
 	}
 	flags := cmd.Flags()
 	durationFlag(flags, &spec.Lease, "lease", 30*time.Second, "`duration` without a heartbeat before another run can take the lock")
-	durationFlag(flags, &c.Grace, "grace", 10*time.Second, "`duration` to wait between SIGTERM and SIGKILL when stopping the command")
+	durationFlag(flags, &c.Grace, "grace", 10*time.Second, "`duration` to wait before SIGKILL, after a stop or for a script's filters")
 	timeFlag(flags, &tick, "tick", "run the command for the tick at this `time`, unless that tick is already completed")
 	flags.StringVar(&fence, "fence", t.Getenv(runapi.FenceVariable), "fence all writes to this `service`; only dynamodb is supported (default: $SOLOTICK_FENCE)")
 	flags.IntVar(&skipped, "skipped", exitOK, "exit `code` to return if the command is skipped (default 0)")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"golang.org/x/term"
@@ -56,16 +57,36 @@ func terminal() Console {
 	return c
 }
 
+// repeatWindow is the time in which a repeated signal counts as the same interruption. For
+// example, timeout signals its child and then its whole process group.
+const repeatWindow = time.Second
+
 // interruptible returns a context that is canceled by Ctrl-C, SIGTERM or SIGHUP. SIGHUP stays
-// ignored under nohup. A second signal exits immediately.
+// ignored under nohup. After repeatWindow, Ctrl-C or the same signal exits immediately. A first
+// SIGTERM never does, because an outer exec sends it to a nested exec after Ctrl-C.
 func interruptible() (context.Context, context.CancelFunc) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
 		signals = append(signals, syscall.SIGHUP)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), signals...)
-	context.AfterFunc(ctx, stop)
-	return ctx, stop
+	received := make(chan os.Signal, len(signals))
+	signal.Notify(received, signals...)
+
+	ctx, cancel := context.WithCancelCause(context.Background())
+	var receiving sync.WaitGroup
+	receiving.Go(func() {
+		for s := range received {
+			cancel(lockexec.SignalError{Signal: s})
+			time.AfterFunc(repeatWindow, func() { signal.Reset(s, os.Interrupt) })
+		}
+	})
+
+	return ctx, func() {
+		signal.Stop(received)
+		close(received)
+		receiving.Wait()
+		cancel(nil)
+	}
 }
 
 // Run executes a command line and returns the exit code. Errors go to standard error. A failed

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/latestop"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
@@ -77,6 +78,8 @@ type worked struct {
 	remains plan.Remains // what the tick reports if it completes
 	// afterLoop means that run follows a call of the main handler, which has succeeded after a loop.
 	afterLoop bool
+	// ignoresStop means that the handler returned a [latestop.FinishedError].
+	ignoresStop bool
 	// unrecorded means that the run did not start, so its release only undoes the acquire.
 	unrecorded bool
 	panicked   bool
@@ -274,6 +277,10 @@ func startWork(ctx context.Context, work Work, run *Run) <-chan worked {
 			out <- r
 		}()
 		r.err = work(ctx, run)
+		if done, ok := r.err.(*latestop.FinishedError); ok { //nolint:errorlint // never wrapped, and a handler's Unwrap could panic
+			r.err = done.Err
+			r.ignoresStop = true
+		}
 		normal = true
 	}()
 	return out
@@ -353,6 +360,10 @@ func (w *worker) classify(r worked) verdict {
 	lost := leaseErr(w.lease)
 	transactions := r.run.transactions
 	cause := context.Cause(w.working)
+	if r.ignoresStop && errors.Is(cause, ErrStopped) {
+		cause = nil
+	}
+
 	switch {
 	case transactions.IsCommitted():
 		if lost != nil && !r.panicked {
