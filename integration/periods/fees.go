@@ -35,9 +35,9 @@ func NewFees(t *testing.T, db *dynamodb.Client) *Fees {
 	}
 
 	f := &Fees{t: t, db: db, want: map[string]string{}}
-	f.customers = []customer{{"joins", "2024-02", ""}, {"leaves", "2020-01", "2023-12"}}
+	f.customers = []customer{{id: "joins", firstMonth: "2024-02"}, {id: "leaves", firstMonth: "2020-01", lastMonth: "2023-12"}}
 	for i := range 34 {
-		f.customers = append(f.customers, customer{strconv.Itoa(i), "2020-01", ""})
+		f.customers = append(f.customers, customer{id: strconv.Itoa(i), firstMonth: "2020-01"})
 	}
 	f.raisePrice()
 	return f

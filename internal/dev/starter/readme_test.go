@@ -210,6 +210,7 @@ func TestQuickStart(t *testing.T) {
 	u.behindProxy().follow(frontPage, "quick start")
 	u.follow(frontPage, "install")
 	u.follow(tutorial, "create")
+	u.subtest("daily recipe", (*user).followDailyRecipe)
 	u.subtest("make synth", func(u *user) {
 		noAccount := httptest.NewServer(http.NotFoundHandler()) // the CDK looks up the default account
 		defer noAccount.Close()

@@ -1,0 +1,53 @@
+//go:build starter
+
+package starter
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/solotick/solotick/internal/repo/readme"
+	"github.com/solotick/solotick/internal/shell"
+)
+
+// followDailyRecipe builds the manual's daily report in a new project, and makes it miss three nights.
+func (u *user) followDailyRecipe() {
+	const page = "../../../docs/recipes.md"
+	u.dir = u.TempDir()
+	u.sh("solotick new report && cd report")
+
+	u.replace("jobs/report.go", `var Report .*`, readme.Block(u, page, "file: jobs/report.go"))
+	for _, path := range []string{"functions/report/main.go", "functions/report/days.go"} {
+		u.save(path, readme.Block(u, page, "file: "+path))
+	}
+
+	out := u.sh(readme.Block(u, page, "commands: three missed nights") + " 2>&1")
+	_, logs, _ := strings.Cut(out, "Job logs are in ")
+	logs, _, _ = strings.Cut(logs, "\n")
+	got := strings.Fields(u.sh(shell.Line("grep", "-o", "day=[0-9-]*", filepath.Join(logs, "report.log"))))
+	if want := "day=2026-06-01 day=2026-06-02 day=2026-06-03 day=2026-06-04 day=2026-06-05"; strings.Join(got, " ") != want {
+		u.Errorf("reported %v, want %s", got, want)
+	}
+
+	u.replace("functions/report/main_test.go", `func Test.*`, `$0 t.Setenv("FIRST_DAY", "2029-12-31")`)
+	u.sh("go test ./...")
+}
+
+// replace replaces the matches of a regular expression in a file of the project.
+func (u *user) replace(path, pattern, replacement string) {
+	u.Helper()
+	text, err := os.ReadFile(filepath.Join(u.dir, path))
+	if err != nil {
+		u.Fatal(err)
+	}
+	u.save(path, regexp.MustCompile(pattern).ReplaceAllString(string(text), replacement))
+}
+
+func (u *user) save(path, text string) {
+	u.Helper()
+	if err := os.WriteFile(filepath.Join(u.dir, path), []byte(text), 0o600); err != nil {
+		u.Fatal(err)
+	}
+}
