@@ -27,7 +27,7 @@ const (
 	maxLayers  = 5
 
 	wrapCall = "lambda.Start(solotick.Wrap(handler))"
-	adoptGo  = "in Go, call " + wrapCall + " and set " + describe.Spec + " to {} instead of adding the layer"
+	adoptGo  = "in Go, use `solotick install`, but call " + wrapCall + " and set " + describe.Spec + " to {} instead of adding the layer"
 )
 
 // Function is a Lambda function, or an alias or version that a trigger targets. It retains no

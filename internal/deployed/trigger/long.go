@@ -39,7 +39,7 @@ func unknownEvent(payload []byte) error {
 	if bytes.Contains(payload, []byte("aws.scheduler.")) {
 		return errors.New(`the event has a placeholder that Scheduler did not replace: check its spelling, and that ` + notEscaped)
 	}
-	return fmt.Errorf(`the event has no tick: remove the trigger's input, add a "tick" field with the scheduled time, or list a constant input in %s to run it without a tick; to handle other events, use solotick.Wrap`, InputsVariable)
+	return fmt.Errorf(`the event has no tick: remove the trigger's input, add a "tick" field with the scheduled time, or list a constant input in %s to run it without a tick; to handle other events, use solotick.Wrap with "solotick install"`, InputsVariable)
 }
 
 // noTick explains how to add a tick to a constant input.

@@ -250,7 +250,7 @@ func (l *loader) noJob() error {
 			where += " under " + here + " (module root: " + root + ")"
 		}
 	}
-	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler) or lambda.Start(solotick.Wrap(handler))",
+	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler); a function that uses `solotick install` can instead call lambda.Start(solotick.Wrap(handler))",
 		where, l.startPackage))
 }
 
