@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/dispatch"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit"
@@ -79,7 +80,7 @@ func testDisabledScheduleIsReported(t *testing.T) {
 func TestDuplicateRunHintsAtNextMinute(t *testing.T) {
 	done := minute().Add(time.Minute)
 	for tick, wantHint := range map[time.Time]bool{done: true, done.Add(-time.Hour): false} {
-		text := rerunHint(dispatch.Ran{Tick: tick, Result: &singleton.Result{DoneTick: tick}}, time.UTC)
+		text := rerunHint(catalog.Job{}, dispatch.Ran{Tick: tick, Result: &singleton.Result{DoneTick: tick}})
 		want := show.Moment(tick.Add(time.Minute), time.UTC)
 		if !strings.Contains(text, "--force") || strings.Contains(text, want) != wantHint {
 			t.Errorf("done is %s: %s", tick, text)

@@ -26,9 +26,12 @@ func newPause(t *target) *cobra.Command {
 		Short: "pause a job without a deployment",
 		Long: `Pauses a job until it is resumed. A run in progress continues.
 
-Go jobs, named jobs and long jobs catch up after the pause, up to their CatchUp
-limit. A plain adopted function (without finishWithin or solotick.Start) misses
-each paused tick, but Lambda can retry a recent tick after the pause.
+After the pause, a Go job, named job or long job gets one run for all paused
+ticks, up to its CatchUp limit. Whether that run does their work depends on the
+handler; see docs/jobs.md#kinds-of-handler.
+
+A plain adopted function (without finishWithin or solotick.Start) misses each
+paused tick, but Lambda can retry a recent tick after the pause.
 
 With --table, you can pause a job before its first run. Only jobs and exec obey
 a pause.

@@ -18,7 +18,7 @@ func newResume(t *target) *cobra.Command {
 		Use:   "resume JOB | --all",
 		Short: "resume a paused job",
 		Long: `Resumes a job, regardless of who paused it, and shows the interval that its next
-run will process. To undo "pause --all" without resuming jobs that were paused
+run will receive. To undo "pause --all" without resuming jobs that were paused
 earlier, pass --all and the --reason that you gave to that pause command.
 
 If the job sets FinishWithin, this command also continues an unfinished tick

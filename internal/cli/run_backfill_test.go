@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -225,6 +226,9 @@ func testBackfillDoesNotRepeatTicksThatTheScheduleCovers(t *testing.T) {
 	l := newLedger(t, 3)
 	l.at(3, 1, func() error { return l.schedule(11) })
 	l.want(exitOK, backfillLedger+" --yes", "covered")
+	if n := strings.Count(l.err, health.CoverageCaveat); n != 1 {
+		t.Errorf("got %d caveats, want 1: %s", n, l.err)
+	}
 	l.wantIntervals("2-3", "3-11")
 }
 

@@ -20,9 +20,9 @@ func newStop(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop JOB",
 		Short: "stop the run in progress",
-		Long: `Signals the current run to stop at its next heartbeat. The next run catches up
-on the unfinished work, unless the job is a plain adopted function. To prevent
-further runs, pause the job first.
+		Long: `Signals the current run to stop at its next heartbeat. The next run's interval
+includes the unfinished tick, unless the job is a plain adopted function. To
+prevent further runs, pause the job first.
 
 If the job sets FinishWithin, all of its partitions stop too. The job is not
 invoked again until the next tick or until you run "solotick resume".`,

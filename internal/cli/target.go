@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/dev/playground/state"
 	"github.com/solotick/solotick/internal/dev/project"
@@ -321,6 +323,10 @@ func (t *target) change(jobs []catalog.Job, apply func(catalog.Job) (change.Chan
 			}
 			failed = err
 			continue
+		}
+
+		if c.ClaimsCoverage() && !slices.ContainsFunc(done, change.Changed.ClaimsCoverage) {
+			c.Text += " " + health.CoverageCaveat
 		}
 		done = append(done, c)
 		t.warn(c.Warning)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/shell"
 )
 
@@ -109,7 +110,7 @@ func (t Topic) Describe(batch []Record, escape func(string) string) (title, body
 	r := batch[0]
 	command := escape(t.command(r, escape))
 	details := t.describeNotices(r, escape) + t.describeClosing(r, escape) + t.describeMove(r, escape) + t.describeItems(r, escape)
-	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), t.account+runbooks(batch), command, details)
+	return r.headline(), fmt.Sprintf("%s\n\n%sRun: %s\n%s", escape(r.line()), coverageCaveat(batch)+t.account+runbooks(batch), command, details)
 }
 
 // command returns the command that explains a record's alert: "scan" for a bypassed job, "history" for a job that
@@ -133,6 +134,15 @@ func (t Topic) command(r Record, escape func(string) string) string {
 		return t.commandLine("status")
 	}
 	return command
+}
+
+// coverageCaveat returns a paragraph with [health.CoverageCaveat] if any alert of a batch needs it, and otherwise "".
+// It is not part of the reason, which programs read.
+func coverageCaveat(batch []Record) string {
+	if !slices.ContainsFunc(batch, func(r Record) bool { return r.covers }) {
+		return ""
+	}
+	return health.CoverageCaveat + "\n\n"
 }
 
 // runbooks returns a paragraph with the runbook of each kind of alert in a batch. It has no text from
@@ -190,7 +200,7 @@ func (t Topic) summarize(batch []Record, escape func(string) string) (title, bod
 		fmt.Fprintf(&list, "and %d more\n", omitted)
 	}
 	title = fmt.Sprintf("%d jobs changed: %s", len(batch), strings.Join(counts, ", "))
-	return title, fmt.Sprintf("%s\n\n%sRun: %s\n\n%s", title, t.account+runbooks(batch), escape(t.commandLine(command)), &list)
+	return title, fmt.Sprintf("%s\n\n%sRun: %s\n\n%s", title, coverageCaveat(batch)+t.account+runbooks(batch), escape(t.commandLine(command)), &list)
 }
 
 // subjectsOf returns the distinct subjects of a batch's alerts, in the order of [kinds]. A subject that a later

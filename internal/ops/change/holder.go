@@ -55,18 +55,23 @@ func Release(ctx context.Context, c *operator.Client, j catalog.Job, seen contro
 	if err != nil {
 		return Changed{}, c.ExplainUpdate(err)
 	}
-	text := fmt.Sprintf("The lock of %s is free. The next run will cover the unfinished interval", seen.Job)
+
+	done := Changed{Text: fmt.Sprintf("The lock of %s is free. ", seen.Job)}
 	switch {
 	case health.PlainLock(j, seen):
-		text = fmt.Sprintf("The lock of %s is free. Another process can now acquire it", seen.Job)
+		done.Text += "Another process can now acquire it."
 	case j.Spec.FinishWithin > 0:
-		text = fmt.Sprintf("The lock of %s is free. Unless the job is paused or stopped, the observer continues any unfinished tick", seen.Job)
+		done.Text += "Unless the job is paused or stopped, the observer continues any unfinished tick."
 	case !j.CatchesUp():
-		text = fmt.Sprintf("The lock of %s is free. The next tick does not repeat the unfinished run; to repeat it, use `run`", seen.Job)
-	case j.Origin == catalog.Stack:
-		text += ". To start it immediately, use `run --tick now`"
+		done.Text += "The next tick does not repeat the unfinished run; to repeat it, use `run`."
+	default:
+		done.Text += "The next run will cover the unfinished interval."
+		done.covers = true
+		if j.Origin == catalog.Stack {
+			done.Text += " To start it immediately, use `run --tick now`."
+		}
 	}
-	return publish(ctx, c, Changed{Text: text + "."}, events.ControlChanged{
+	return publish(ctx, c, done, events.ControlChanged{
 		Header: events.Header{Job: j.Spec.Name, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlRelease, By: by, Why: reason,
 	}), nil
 }

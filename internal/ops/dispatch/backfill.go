@@ -168,6 +168,9 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 		}
 		tick = b.uncoveredEnd(s, since, tick)
 		if note := b.finished(s, since, tick); note != "" {
+			if note == coveredNote {
+				b.Warn(health.CoverageCaveat) // the CLI prints a repeated warning once
+			}
 			return Ran{Job: b.Job.Spec.Name, Tick: tick, Outcome: string(singleton.Completed), note: note}, nil
 		}
 		before := s
@@ -213,6 +216,8 @@ func mustForce(s control.State, tick time.Time) bool {
 	return !tick.After(s.Tick) || invalidItem
 }
 
+const coveredNote = "was covered by a newer tick"
+
 // finished explains why the tick needs no invocation, or returns "".
 func (b *Backfill) finished(s control.State, since, tick time.Time) string {
 	if r := s.Rerun; r != nil && r.ID == b.token.id {
@@ -240,7 +245,7 @@ func (b *Backfill) finished(s control.State, since, tick time.Time) string {
 	case b.sameTick(tick, s.Tick):
 		return "was completed by another run"
 	case b.Job.CatchesUp():
-		return "was covered by a newer tick"
+		return coveredNote
 	}
 	return ""
 }

@@ -35,6 +35,9 @@ func (c Command) exists() bool { return c.line != "" }
 // introduce returns a step that shows the text, and then the command.
 func (c Command) introduce(text string) Step { return Step{Text: text, Command: c} }
 
+// claimCoverage is like [Command.introduce], for a text which says that a run covers other ticks.
+func (c Command) claimCoverage(text string) Step { return Step{Text: text, Command: c, covers: true} }
+
 // investigation returns a command that looks for the cause of a failure.
 func investigation(line string) Command { return Command{line: line, effect: investigates} }
 

@@ -404,6 +404,7 @@ func TestDecide(t *testing.T) {
 			var out strings.Builder
 			a.Print(show.Screen{To: &out})
 			golden.Text(t, out.String())
+			checkCaveat(t, out.String())
 			if !f.Latest && !f.Tick.IsZero() && !strings.Contains(a.Text, show.Moment(f.Tick, berlin)) {
 				t.Errorf("the text omits the tick's date: %s", a.Text)
 			}

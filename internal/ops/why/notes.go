@@ -19,7 +19,7 @@ const maxWarnings = 3
 // allNotes returns the remarks to print below the advice.
 func allNotes(f *Facts, s story, steps []Step) []string {
 	return slices.Concat(
-		progressNote(f), tickNotes(s), listNotes(f, s, steps), runNotes(f, s), warnings(f), blockerNotes(f, s),
+		coverageNote(f, s, steps), progressNote(f), tickNotes(s), listNotes(f, s, steps), runNotes(f, s), warnings(f), blockerNotes(f, s),
 		cursorNotes(f), healthNotes(f, s), pageNotes(f), deploymentNotes(f, s), runCautions(f, s, steps), errorNote(f, s),
 		firstTicksNote(f), overrunNote(f, s),
 	)

@@ -118,7 +118,7 @@ func entrySteps(f *Facts, entry health.Entry) (steps []Step) {
 		if command.effect == runs && !f.hasFunction() { // only a stack names the function to invoke
 			command.line += " # with --stack instead of --table"
 		}
-		steps = append(steps, command.introduce(step.Text))
+		steps = append(steps, Step{Text: step.Text, Command: command, covers: isRemedy && entry.Kind == health.KindGap})
 	}
 	return steps
 }

@@ -1,0 +1,22 @@
+package health
+
+import "time"
+
+// CoverageCaveat qualifies a claim that a run covers other ticks, because solotick knows a run's interval but not what
+// the handler does with it. An output states the caveat once, however many claims it has.
+const CoverageCaveat = "A run covers earlier ticks only if the handler processes its whole interval or works from current state."
+
+// MayHaveCovered reports whether the run of a later tick may have covered the given tick.
+func (r Report) MayHaveCovered(tick time.Time) bool {
+	return r.job.CatchesUp() && r.Done.Sub(tick) >= time.Minute // a rule fires at any second of its minute
+}
+
+// MayHaveCoveredAfter is like [Report.MayHaveCovered], for the due time that follows a completed tick. If the
+// schedule is unknown, any later completion counts.
+func (r Report) MayHaveCoveredAfter(done time.Time) bool {
+	times := timetableOf(r.job.Entry().Fingerprint(), r.job.HasRule()).from(done)
+	return r.MayHaveCovered(latest(done, times.Next(done)))
+}
+
+// ClaimsCoverage reports whether [Outage.Text] leaves ticks to the next run.
+func (o Outage) ClaimsCoverage() bool { return len(o.undone) > 0 && o.job.CatchesUp() }
