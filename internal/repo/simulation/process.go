@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -64,6 +65,9 @@ func (s *Installation) invokeJob(j manifest.Job, f Function, payload []byte) Inv
 		defer cancel()
 		var out Invocation
 		out.Result, out.Err = p.run(ctx, j.Spec, f, payload)
+		if out.Err == nil {
+			out.Response, out.Err = json.Marshal(out.Result)
+		}
 		s.Note("invocation of %s at %s, %s: %s %v", p.Job, p.Arrived.UTC().Format(time.TimeOnly), payload, out.Result.Outcome, out.Err)
 		result <- out
 	})
@@ -89,6 +93,9 @@ func (p *Process) run(ctx context.Context, spec job.Spec, f Function, payload []
 	}()
 	if f.Crashes {
 		return singleton.Result{}, errors.New("Runtime.ExitError")
+	}
+	if f.Bypass {
+		return singleton.Result{}, f.Work(ctx, nil)
 	}
 	locks, err := lockkit.New(p.s.DB.Client(func(o *dynamodb.Options) { o.HTTPClient = p }), installation.Name)
 	if err != nil {

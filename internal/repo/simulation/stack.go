@@ -29,7 +29,7 @@ func (s *Installation) becomeStack() {
 // manifest and in the observer's input. It is for [Options.Stack].
 //
 // The function has the job's name by default, and the schedule has the function's name. Of the
-// function's fields, only Work, Final, Options and Crashes apply.
+// function's fields, only Work, Final, Options, Bypass and Crashes apply.
 func (s *Installation) DeployJob(j manifest.Job) *Function {
 	s.Helper()
 	s.Note("deploy %+v, disabled %t", j.Spec, j.Disabled)
@@ -54,6 +54,13 @@ func (s *Installation) DeployJob(j manifest.Job) *Function {
 		s.jobs = append(s.jobs, j)
 	}
 	return f
+}
+
+// RemoveJob removes a job from the manifest and the observer's input. Its function and schedule remain.
+func (s *Installation) RemoveJob(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.jobs = slices.DeleteFunc(s.jobs, func(j manifest.Job) bool { return j.Spec.Name == name })
 }
 
 func (s *Installation) deploySchedule(j manifest.Job) {

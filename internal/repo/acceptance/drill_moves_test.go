@@ -1,0 +1,351 @@
+package acceptance
+
+// This file follows docs/moves.md.
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+)
+
+var moveDrills = []drillPlan{
+	{name: "rename-function", kinds: adoptedKinds + stackKinds, keepsPause: true, steps: func(d *drill) {
+		d.rename(func() { d.f.Name = "digest" })
+	}},
+	{name: "replace-trigger", kinds: adoptedKinds, keepsPause: true, steps: func(d *drill) {
+		d.rename(func() { d.f.Scheduler = !d.f.Scheduler })
+	}},
+	{name: "alias-and-back", kinds: adoptedKinds, steps: func(d *drill) {
+		d.rename(func() { d.f.Alias = "live" })
+		d.passTick()
+		d.rename(func() { d.f.Alias = "" })
+	}},
+	{name: "rename-second-attempt", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
+		d.oldLock = d.lock()
+		d.f.Name = "digest"
+		d.copyProgress("Copy the progress")
+		d.f.Name = "report" // the deployment fails
+		d.do("resume report")
+		d.passTick()
+		d.rename(func() { d.f.Name = "digest" })
+	}},
+	{name: "rename-already-deployed", kinds: catchUpKinds, steps: (*drill).recoverFromRename},
+	{name: "wrap-to-start", kinds: "wrap", keepsPause: true, steps: func(d *drill) {
+		d.rename(func() { d.f.Runtime = simulation.GoStart })
+	}},
+	{name: "start-to-wrap", kinds: "go", keepsPause: true, steps: func(d *drill) {
+		d.rename(func() { d.f.Runtime = simulation.GoWrap })
+	}},
+	{name: "after", kinds: adoptedKinds, before: (*drill).deployUpstream, steps: func(d *drill) {
+		if !d.isLong() {
+			d.convert(longSpec)
+		}
+		d.rename(d.followUpstream)
+	}},
+	{name: "adopt-to-catch-up", kinds: catchUpKinds, before: (*drill).omitSolotick, steps: (*drill).recordWork},
+	{name: "bypass", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
+		d.bypass()
+		d.endBypass()
+	}},
+	{name: "bypass-in-outage", kinds: adoptedKinds + stackKinds, mayPage: true, steps: func(d *drill) {
+		end := d.TableOutage()
+		d.passTick()
+		d.Pass(3 * time.Minute) // Lambda's retries end
+		d.bypass()
+		end()
+		d.wait()
+		d.endBypass()
+	}},
+	{name: "bypass-after-crash", kinds: catchUpKinds + stackKinds, mayPage: true, steps: func(d *drill) {
+		d.warned = append(d.warned, d.failNextTick(1, simulation.ErrKilled))
+		d.Pass(3 * time.Minute)
+		d.data.fix()
+		d.bypass()
+		d.endBypass()
+	}},
+	{name: "remove-own-table", kinds: "go", steps: func(d *drill) {
+		d.Must(dynamotest.CreateTable(d.Context(), d.DB.Client(), "locks", "pk", "sk"))
+		d.Must(d.DB.Put("locks", lockItem(d.Installation, d.lock())))
+		d.f.Variables = []string{"SOLOTICK_LOCK_TABLE=locks"}
+		d.Copies = simulation.LoseEvents // such a function has no bus
+		d.deploy()
+		d.passTick()
+		d.resetLock(d.lock(), time.Time{})
+		d.endBypass()
+	}},
+	{name: "to-long", kinds: plainKinds + "go", keepsPause: true, steps: func(d *drill) { d.convert(longSpec) }},
+	{name: "to-long-after-miss", kinds: plainKinds, mayPage: true, steps: func(d *drill) {
+		d.failNextTick(0, simulation.ErrDown)
+		d.passTick()
+		d.data.fix()
+		d.followWhy()
+		d.convert(longSpec)
+	}},
+	{name: "to-plain", kinds: "long partitioned", keepsPause: true, steps: func(d *drill) { d.convert("") }},
+	{name: "to-plain-in-mid-tick", kinds: "long partitioned", mayPage: true, steps: func(d *drill) {
+		d.warned = append(d.warned, d.failNextTick(1, simulation.ErrDown))
+		d.do("pause report --reason rollback")
+		d.do("progress report --skip --reason rollback")
+		d.data.fix()
+		d.convert("")
+	}},
+	{name: "adopted-to-named", kinds: "plain", keepsPause: true, steps: (*drill).convertToNamed},
+	{name: "function-to-named", kinds: "plain", before: (*drill).omitSolotick, steps: (*drill).convertToNamed},
+	{name: "named-ignores-since", kinds: "plain", before: (*drill).omitSolotick, steps: func(d *drill) {
+		d.ignoresSince = true
+		d.convertToNamed()
+	}},
+	{name: "stack", kinds: stackKinds, keepsPause: true, steps: func(d *drill) {
+		d.oldLock = d.lock()
+		d.moveOn()
+		d.deployDisabled("report")
+		d.wait()
+		d.copyProgress("Move to another stack")
+		d.deploy()
+		d.finishMove()
+	}},
+	{name: "region", kinds: adoptedKinds + stackKinds, keepsPause: true, steps: (*drill).moveRegion},
+	{name: "template", kinds: "stack", keepsPause: true, steps: (*drill).leaveTemplate},
+}
+
+func (d *drill) moveSection(heading string) *manualSection {
+	return readSection(d.T, "moves.md", heading)
+}
+
+// rename deploys an edit of the function that can change the lock's name.
+func (d *drill) rename(edit func()) {
+	old, oldLock := d.f, d.status().Job
+	edit()
+
+	switch {
+	case !d.catchesUp():
+		if lockItem(d.Installation, d.lock()) != nil {
+			d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
+		}
+		pause := d.moveSection("Rename a plain function").next("pause", d.names())
+		if d.wasPaused {
+			d.do(pause)
+		}
+	case d.lock() != oldLock:
+		d.oldLock = oldLock
+		d.copyProgress("Copy the progress")
+	}
+
+	d.replace(old)
+	d.finishMove()
+}
+
+// copyProgress follows the steps that precede the deployment.
+func (d *drill) copyProgress(heading string) {
+	s := d.moveSection(heading)
+	d.do(s.next("pause", d.names()))
+
+	startFrom := s.next("--start-from", d.names())
+	if d.try(startFrom, "already has progress") != "" {
+		d.resetLock(d.lock(), time.Time{})
+		d.do(startFrom)
+	}
+}
+
+func (d *drill) recoverFromRename() {
+	old := d.f
+	d.f.Name = "digest"
+	d.replace(old)
+
+	d.do(d.moveSection("Recover from a rename").next("pause", d.names()))
+	d.Pass(20*time.Minute - d.step)
+	for _, command := range regexp.MustCompile(`solotick .* --reason rename.*`).FindAllString(d.Shell("why digest").Stdout, -1) {
+		d.do(command)
+	}
+	d.finishMove()
+}
+
+func (d *drill) recordWork() {
+	d.do(d.moveSection("Record work done without the lock").next("pause", d.names()))
+	d.takeLock()
+	d.setLastTick(d.data.lastDone())
+	d.finishMove()
+}
+
+// bypass follows docs/guarantees.md#emergency-bypass, and lets a tick pass.
+func (d *drill) bypass() {
+	d.f.Bypass = true
+	if d.f.Runtime == simulation.GoWrap {
+		d.f.Variables = []string{"AWS_SAM_LOCAL=true"}
+	}
+	d.deploy()
+	d.Account.Edit(func() { delete(d.Account.Functions[d.f.Name], "Tags") })
+	d.passTick()
+}
+
+// takeLock deploys the function with solotick.
+func (d *drill) takeLock() {
+	d.f.Bypass = false
+	d.f.Variables = nil
+	d.removed = false
+	d.Copies = nil
+	d.deploy()
+	d.wait()
+}
+
+func (d *drill) endBypass() {
+	if d.catchesUp() {
+		d.recordWork()
+		return
+	}
+
+	d.takeLock()
+	d.closeListedTicksThatRan()
+	d.finishMove()
+	d.passTick()
+	d.closeListedTicksThatRan()
+}
+
+func (d *drill) closeListedTicksThatRan() {
+	for _, listed := range d.status().Unfinished {
+		for _, due := range d.data.audit().done {
+			if !due.Before(listed.First.Truncate(time.Minute)) && !due.After(listed.Last) {
+				d.Shell("progress report --close --reason bypassed --tick " + utcText(due))
+			}
+		}
+	}
+}
+
+// convert deploys new settings that keep the lock.
+func (d *drill) convert(spec string) {
+	d.f.Spec = spec
+	d.deploy()
+	d.finishMove()
+}
+
+// convertToNamed models the named job as a stack's Go job, which has the same runner and settings.
+func (d *drill) convertToNamed() {
+	if !d.removed {
+		d.oldLock = d.lock()
+		d.do("pause report --reason move --replace")
+	}
+
+	d.DeleteTrigger("report")
+	d.f.Runtime = simulation.GoStart
+	d.inStack = true
+	d.moveOn()
+	d.deployDisabled("report")
+	d.wait()
+
+	d.recordWork()
+}
+
+func (d *drill) moveRegion() {
+	s := d.moveSection("Move to another Region")
+	d.oldLock = d.lock()
+	d.do(s.next("pause", nil))
+	d.wantStatus(d.readStatus(s.next("status", nil)), d.data.lastDone(), true)
+
+	d.moveOn()
+	if d.inStack {
+		d.deployDisabled("report")
+	}
+	d.wait()
+
+	d.recordWork()
+}
+
+// leaveTemplate migrates a job whose handler reads since.
+func (d *drill) leaveTemplate() {
+	s := readSection(d.T, "../infra/template/README.md", "Migrate to the installation")
+	names := placeholders{"OLD": "old", "JOB": "report", "FUNCTION": "report"}
+	d.oldLock = d.lock()
+	d.deployDisabled("report")
+	d.wait()
+	d.do(s.next("pause", names))
+
+	d.inStack = false
+	d.moveOn()
+	d.f = simulation.Function{Name: "report", Spec: `{"maxAge":"1m"}`}
+	d.deploy()
+	d.wait()
+	d.do(s.next("--start-from", names))
+	if d.wasPaused {
+		d.do("pause report --reason earlier")
+	}
+
+	d.f.Schedule = d.schedule
+	d.f.Scheduler = true
+	d.f.Input = `{"tick":"<aws.scheduler.scheduled-time>"}`
+	d.convert(`{"policy":"skip_when_alive","maxAge":"6h","finishWithin":"1h"}`)
+}
+
+// tickOf returns the time in the event of a due time, as the function's log shows it.
+func (d *drill) tickOf(due time.Time) time.Time {
+	if d.f.Scheduler || d.inStack {
+		return due
+	}
+	return due.Add(d.RuleSecond)
+}
+
+func (d *drill) setLastTick(due time.Time) {
+	done := d.status().Done
+	if !done.Before(due) {
+		return
+	}
+
+	names := d.names()
+	names["LAST"] = utcText(d.tickOf(due))
+	names["FIRST"] = "1970-01-01"
+	if !done.IsZero() {
+		names["FIRST"] = utcText(d.tickOf(d.data.dues(done, due)[0]))
+	}
+
+	s := d.moveSection("Set the last completed tick")
+	skip := s.next("--skip", names)
+	if failure := d.try(skip, "appears to have crashed"); failure != "" {
+		d.do(strings.Split(failure, "`")[1])
+		d.do(skip)
+	}
+	d.marked = due
+	d.try(s.next("--close", names), health.ErrNothingToClose.Error())
+}
+
+func (d *drill) finishMove() {
+	d.wait()
+	s := d.moveSection("Finish the move")
+	got := d.readStatus(s.next("status", d.names()))
+	if d.catchesUp() && !got.Done.Truncate(time.Minute).Equal(d.data.lastDone()) {
+		d.problem("before the resume, status shows the tick %v, want %v", got.Done, d.data.lastDone())
+	}
+
+	d.checkEarlierPause()
+	d.do(s.next("resume", d.names()))
+
+	lost := d.data.audit().lost
+	if d.catchesUp() {
+		lost = slices.DeleteFunc(lost, d.marked.Before)
+	}
+	rerun := s.next("run", d.names())
+	for len(lost) > 0 {
+		n := 1
+		for n < len(lost) && len(d.data.dues(lost[n-1], lost[n])) == 1 {
+			n++
+		}
+		d.do(strings.NewReplacer("START", utcText(lost[0]), "END", utcText(lost[n-1].Add(59*time.Second))).Replace(rerun))
+		lost = lost[n:]
+	}
+}
+
+// checkEarlierPause checks that a job that was paused before the procedure still does not run.
+func (d *drill) checkEarlierPause() {
+	if !d.wasPaused {
+		return
+	}
+
+	before := d.data.lastDone()
+	d.passTick()
+	if d.data.lastDone().After(before) {
+		d.problem("the job was paused before the procedure, but has run")
+	}
+}
