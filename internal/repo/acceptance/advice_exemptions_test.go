@@ -56,14 +56,6 @@ func (o *onCall) mayBeUnseen(d simulation.Due) bool {
 	return false
 }
 
-// mayRepeat has the exemptions for repeated effects. A job that catches up repeats the ticks before the
-// deletion of its lock, and the ticks that it had not completed under the lock at the end of a bypass.
-func (o *onCall) mayRepeat(d simulation.Due) bool {
-	forgotten := o.anyPeriod(func(p faultPeriod) bool { return !d.At.After(p.to) }, "repair")
-	bypassed := o.anyPeriod(func(p faultPeriod) bool { return d.At.After(p.doneBefore) && !d.At.After(p.to) }, unlocked...)
-	return o.warned[d.At] || (o.plan.catchesUp() && (forgotten || bypassed))
-}
-
 // mayLookHealthy has the exemptions for work that is listed, but does not affect the job's health: gaps, and
 // entries from a pause or a skip.
 func (o *onCall) mayLookHealthy(d simulation.Due) bool {

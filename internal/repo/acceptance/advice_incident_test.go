@@ -84,6 +84,8 @@ type incident struct {
 
 	periods []faultPeriod
 	unseen  []faultPeriod // due times that no check saw overdue before a completion whose event was lost
+	// restarted has the half-done ticks that lost their cursor. The manual warns that they start over.
+	restarted []simulation.Due
 }
 
 // unlocked lists the causes and procedures during which the function runs without the lock.
@@ -287,15 +289,16 @@ func (i *incident) operate(name string, wait func()) {
 		wait()
 		i.Deploy(i.source)
 	case "rollback":
+		i.noteRestarts()
 		i.RollBackAlias(f)
 		wait()
-		i.Deploy(f)
+		i.endBypass()
 	case "bypass":
+		i.noteRestarts()
 		f.Bypass = true
 		i.Deploy(f)
 		wait()
-		f.Bypass = false
-		i.Deploy(f)
+		i.endBypass()
 	default:
 		i.Fatalf("unknown cause %q", name)
 	}
@@ -333,7 +336,7 @@ func (i *incident) procedure(name string) {
 		i.Reschedule(i.source, movedSchedule(i.source.Schedule))
 		repair() // the observer sees the schedule
 	case "repair":
-		i.DeleteLock(i.job)
+		i.repairLock()
 	case "skip": // fails if no tick is unfinished
 		i.Shell("progress report --skip --reason 'the source data is lost'")
 	case "due":

@@ -22,7 +22,7 @@ import (
 //
 //   - While work is missing past its grace period, no report says healthy or "Nothing to do".
 //   - Every command that the operator runs is accepted, and a run does the work of its ticks.
-//   - Afterwards each effect exists once, unless the advice warned of the repeat. Also, status --check
+//   - Afterwards each effect exists once, unless the advice or the manual warned of the repeat. Also, status --check
 //     passes and every incident is resolved.
 //   - The pager reports a job that has stopped, and no failure that Lambda repairs; see [pagerWatch].
 //
@@ -86,7 +86,8 @@ func (o *onCall) play() {
 	if missing = slices.DeleteFunc(missing, o.mayStayMissing); len(missing) > 0 {
 		o.Errorf("afterwards, work is missing: %v", missing)
 	}
-	if repeated = slices.DeleteFunc(repeated, o.mayRepeat); len(repeated) > 0 {
+	announced := func(d simulation.Due) bool { return o.warned[d.At] || slices.Contains(o.restarted, d) }
+	if repeated = slices.DeleteFunc(repeated, announced); len(repeated) > 0 {
 		o.Errorf("afterwards, an effect exists twice: %v", repeated)
 	}
 	o.Want(exitOK, "status --check")

@@ -1,0 +1,67 @@
+package acceptance
+
+// This file has the manual's procedures that an incident of TestAdviceProperties can need.
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+// uncompleted returns the due times after the lock's last completed tick.
+func (i *incident) uncompleted() []simulation.Due {
+	done := i.lastCompleted()
+	return slices.DeleteFunc(slices.Clone(i.Dues(i.job)), func(d simulation.Due) bool { return !d.At.After(done) })
+}
+
+// noteRestarts records the half-done ticks of a job that is about to lose its cursor.
+func (i *incident) noteRestarts() {
+	if !i.plan.catchesUp() {
+		return
+	}
+
+	for _, d := range i.uncompleted() {
+		if _, most := i.Effects(i.job, d.At); most > 0 {
+			i.restarted = append(i.restarted, d)
+		}
+	}
+}
+
+// repairLock follows docs/operations.md#repair-a-lock. A plain function must survive even a deletion.
+func (i *incident) repairLock() {
+	if !i.plan.catchesUp() {
+		i.DeleteLock(i.job)
+		return
+	}
+
+	i.noteRestarts()
+	i.Must(i.DB.Put("solotick", resetItem(lockItem(i.Installation, i.lock), i.lastCompleted())))
+}
+
+// endBypass follows docs/moves.md#end-a-bypass.
+func (i *incident) endBypass() {
+	i.job.Bypass = false
+	dues := i.uncompleted()
+	for len(dues) > 0 && !i.isDone(dues[len(dues)-1]) {
+		dues = dues[:len(dues)-1]
+	}
+	if !i.plan.catchesUp() || len(dues) == 0 {
+		i.Deploy(i.job)
+		return
+	}
+
+	first, last := dues[0], dues[len(dues)-1]
+	i.Want(exitOK, "--table solotick pause --reason move "+i.lock)
+	i.Deploy(i.job)
+	if lockItem(i.Installation, i.lock)["owner"] != nil {
+		i.Want(exitOK, "release report --reason crashed")
+	}
+	i.Want(exitOK, fmt.Sprintf("progress report --skip --tick %s --reason done", last))
+	i.Want(exitOK, fmt.Sprintf("progress report --close --tick %s..%s --reason done", first, last))
+	i.Want(exitOK, "resume report")
+
+	for _, d := range slices.DeleteFunc(dues, i.isDone) {
+		i.Want(exitOK, fmt.Sprintf("run report --tick %s --force", d))
+	}
+}
