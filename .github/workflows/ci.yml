@@ -95,6 +95,13 @@ jobs:
           git config --system --add safe.directory '*'
           apt-get update
           apt-get install --yes --no-install-recommends cmake default-jdk-headless maven procps python3-dev python3-pip python3-venv
+      - name: Install the tools of the weekly drills
+        if: github.event_name == 'schedule' && matrix.group == 'deploy'
+        run: |
+          apt-get install --yes --no-install-recommends jq
+          python3 -m venv /opt/aws
+          /opt/aws/bin/pip install awscli
+          ln -s /opt/aws/bin/aws /usr/local/bin/aws
       # Go fetches the root module from this checkout, and finds only commits on a branch or tag.
       # The checkout of a pull request has neither.
       - run: git branch --force ci-checkout HEAD
