@@ -39,9 +39,11 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 	if err != nil {
 		return false, err
 	}
+
 	defer fmt.Fprintln(o.Log, "--crash compares only DynamoDB tables. Every trial repeated the job's other effects, such as email, files and SQL, without checking them.")
 	o.printNotes()
 	o.notesPrinted = true
+
 	var baseline [2]trial
 	for i := range baseline {
 		baseline[i], err = o.crashAfter(ctx, crashPoint{}, input)
@@ -53,6 +55,7 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 			return false, errors.Join(fmt.Errorf("%w (Retries is %d, FinishWithin is %s)", errBaselineFailed, spec.Retries, spec.FinishWithin), o.printResponse(last))
 		}
 	}
+
 	points := baseline[0].crashPoints()
 	if len(points) == 0 {
 		return false, errNoWrites
@@ -64,11 +67,13 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 			return false, err
 		}
 	}
+
 	want := baseline[0].tables
 	differing := varyingAttributes(baseline[0].tables, baseline[1].tables)
 	for _, attr := range differing {
 		fmt.Fprintf(o.Response, "attribute %s is not compared, because its value differs between identical runs\n", attr)
 	}
+
 	ok = true
 	var untested error
 	for _, point := range points {
@@ -76,6 +81,7 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 		if err != nil {
 			return false, err
 		}
+
 		verdict := "recovered"
 		if !o.completed(got.last) {
 			ok = false
@@ -89,6 +95,7 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 		}
 		fmt.Fprintf(o.Response, "killed after %s: %s\n", point.name, verdict)
 	}
+
 	if !ok {
 		return false, nil
 	}

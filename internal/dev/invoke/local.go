@@ -37,6 +37,7 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	return o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
 		spec := o.Functions[0].Spec
 		var printErr error
@@ -51,10 +52,12 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 		if err != nil {
 			return false, err
 		}
+
 		var response singleton.Result
 		if json.Unmarshal(result.Payload, &response) == nil && response.Outcome == singleton.Completed && len(response.Skipped) > 0 {
 			fmt.Fprintf(o.Log, "The tick %s.\n", show.Skipped(response.Skipped))
 		}
+
 		switch run := result.Run; {
 		case run.Yielded:
 			fmt.Fprintln(o.Log, "The run yielded.", run.Why)
@@ -105,6 +108,7 @@ func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err err
 				o.awaitAsync(ctx, p)
 			},
 		})
+
 		stopped, is := errors.AsType[*playground.StoppedError](err)
 		switch {
 		case err == nil:
@@ -117,6 +121,7 @@ func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err err
 			}
 			fmt.Fprintln(o.Log, stopped)
 		}
+
 		fmt.Fprintf(o.Log, "ticks completed: %d of %d, invocations: %d\n", current, total, invocations)
 		return err == nil, printErr
 	})

@@ -28,6 +28,7 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		if event[0] == '{' || event[0] == '[' {
 			o.Event = string(event) // a pipe can be read only once
 		}
+
 		locks := func(f project.Function) bool { return f.Adopted().Config.Classify(event).Guarantee != trigger.Unlocked }
 		i := slices.IndexFunc(all, locks)
 		if i < 0 {
@@ -36,6 +37,7 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		}
 		all = all[i : i+1]
 	}
+
 	succeeded := true
 	for i, f := range all {
 		o.Functions = all[i : i+1]
@@ -46,6 +48,7 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		} else if len(all) > 1 {
 			o.Notes = append(slices.Clip(o.Notes), fmt.Sprintf("Running %s.", f.Spec.Name))
 		}
+
 		ok, err := run(o)
 		if err != nil && f.Adopted() != nil {
 			err = fmt.Errorf("%s: %w", f.Spec.Name, err)
@@ -56,5 +59,6 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		succeeded = succeeded && ok
 		o.Notes = nil
 	}
+
 	return succeeded, nil
 }

@@ -18,18 +18,22 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	if e.config.PauseFile == "" {
 		return time.Hour
 	}
+
 	attached, stopped := process.debugged()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.current() == nil || e.killed != "" {
 		s.endPause(e)
 		return time.Hour // the next invocation wakes the supervisor
 	}
+
 	now := time.Now()
 	if attached != e.debugged || stopped {
 		e.debugged = attached
 		e.runsSince = now
 	}
+
 	switch runs := now.Sub(e.runsSince) >= minRun; {
 	case stopped && !e.frozen: // a manually frozen process must still time out
 		s.beginPause(e, now)
@@ -40,6 +44,7 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	case runs:
 		s.endPause(e)
 	}
+
 	if attached || e.paused {
 		return attachedPollInterval
 	}

@@ -216,6 +216,7 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 			return nil, fmt.Errorf("EnvFor %q: %w", id, err)
 		}
 	}
+
 	vars := map[string]string{
 		"AWS_ACCESS_KEY_ID":               "local",
 		"AWS_SECRET_ACCESS_KEY":           "local",
@@ -237,6 +238,7 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 		"LAMBDA_TASK_ROOT":                f.Root,
 		"LAMBDA_RUNTIME_DIR":              f.Root,
 	}
+
 	if f.MaxConcurrency > 1 {
 		vars["AWS_LAMBDA_MAX_CONCURRENCY"] = strconv.Itoa(f.MaxConcurrency)
 		vars["AWS_LAMBDA_INITIALIZATION_TYPE"] = "lambda-managed-instances"
@@ -245,10 +247,12 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 	if custom["AWS_ACCESS_KEY_ID"] != "" {
 		delete(vars, "AWS_SESSION_TOKEN") // the dummy token is valid only with the dummy key
 	}
+
 	maps.Copy(vars, custom)
 	if f.PauseFile != "" {
 		vars[clock.PauseFile] = f.PauseFile
 	}
+
 	list := make([]string, 0, len(vars))
 	for key, value := range vars {
 		list = append(list, key+"="+value)

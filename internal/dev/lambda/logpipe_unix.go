@@ -46,6 +46,7 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 	p.handled = p.read
 	p.changed.Broadcast()
 	p.mu.Unlock()
+
 	var n int
 	var err error
 	waitErr := p.raw.Read(func(fd uintptr) bool {
@@ -60,6 +61,7 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 		p.read += int64(max(n, 0))
 		return err != syscall.EAGAIN
 	})
+
 	switch {
 	case waitErr == nil && err == nil && n > 0:
 		return n, nil
@@ -68,6 +70,7 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 	case waitErr == nil:
 		waitErr = err
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ended = true

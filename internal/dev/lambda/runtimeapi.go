@@ -168,6 +168,7 @@ func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int
 func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rejection) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	var running, returned []*invocation
 	for _, inv := range e.invocations {
 		switch {
@@ -178,6 +179,7 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 			running = append(running, inv)
 		}
 	}
+
 	limit := e.config.MaxConcurrency
 	switch {
 	case len(running) >= limit:
@@ -187,6 +189,7 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 	case e.killed != "":
 		return nil, invalidState("the process was killed: " + e.killed)
 	}
+
 	if len(running)+len(e.requests) >= limit {
 		close(e.requests[0])
 		e.requests = e.requests[1:]
@@ -194,6 +197,7 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 	request := make(chan *invocation, 1)
 	e.requests = append(e.requests, request)
 	e.handlers = max(e.handlers, len(running)+len(e.requests))
+
 	first := !e.initialized
 	e.initialized = true
 	if first {
@@ -202,12 +206,14 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 			inv.initTime = e.initLimit - e.initEnds.Sub(e.fn.now())
 		}
 	}
+
 	// Each handler either runs an invocation or waits for the next one. If invocations and
 	// waiting requests together exceed the concurrency limit, the handlers of that many finished
 	// invocations must have returned. Release those invocations.
 	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-limit)] {
 		s.release(e, inv)
 	}
+
 	switch {
 	case len(e.invocations) == 0:
 		s.suspend(e)
@@ -216,6 +222,7 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 	default:
 		s.dispatch(e)
 	}
+
 	return request, nil
 }
 

@@ -57,10 +57,12 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 	if !aliased || j == nil {
 		return f.Lambda.Invoke(ctx, f.receiver(function, payload), payload)
 	}
+
 	tick, err := events.Decode(payload, time.Now().AddDate(200, 0, 0)) // accept future ticks here; the wrapper validates them
 	if err != nil || tick.Source == events.KindRule {
 		return f.Lambda.Invoke(ctx, function, payload)
 	}
+
 	event, err := j.Input(payload)
 	if err != nil {
 		return lambda.Result{}, err
@@ -69,10 +71,12 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 	if err != nil || result.FunctionError != "" {
 		return result, err
 	}
+
 	run, err := f.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
 	if err != nil {
 		return result, err
 	}
+
 	var response struct {
 		singleton.Result
 		Response json.RawMessage `json:"response,omitempty"`
@@ -85,6 +89,7 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 	if response.Outcome == singleton.Completed && json.Valid(result.Payload) {
 		response.Response = result.Payload
 	}
+
 	result.Payload, err = json.Marshal(response)
 	return result, err
 }

@@ -20,10 +20,12 @@ func (p *Playground) followChanges(ctx context.Context) {
 		if err != nil {
 			return
 		}
+
 		if now := buildErrors(change.Problems, change.Setup); !slices.Equal(now, problems) { // do not repeat the same problems
 			problems = now
 			p.showBuildErrors(problems)
 		}
+
 		for _, text := range change.Setup {
 			if !slices.Contains(setup, text) {
 				p.printNote(text)
@@ -31,10 +33,12 @@ func (p *Playground) followChanges(ctx context.Context) {
 		}
 		setup = change.Setup
 		p.Board.SetSetup(setup)
+
 		for _, text := range change.Notes {
 			p.Board.AddLine("", "", text)
 			p.printNote(text)
 		}
+
 		if len(change.Tables) > 0 {
 			if err := p.addTables(ctx, change.Tables, change.Items); err != nil && ctx.Err() == nil {
 				p.warn(err.Error())
@@ -94,6 +98,7 @@ func (p *Playground) updateJob(ctx context.Context, before, now *jobs, j *deploy
 		}
 		return
 	}
+
 	apply := p.Lambda.Update
 	what := "rebuilt: the next run uses the new binary"
 	switch {
@@ -105,17 +110,20 @@ func (p *Playground) updateJob(ctx context.Context, before, now *jobs, j *deploy
 	case !rebuilt:
 		what = "changed: the next run uses the new environment variables"
 	}
+
 	if err := p.deploy(j, apply); err != nil {
 		p.Board.SetUnscheduled(name, err.Error())
 		p.showChange(name, "update failed: "+err.Error())
 		return
 	}
+
 	if isNew {
 		p.showLogFile(j)
 	} else if settings := changedSettings(former.Spec, j.Spec); settings != "" {
 		what += ", with " + settings
 	}
 	p.showChange(name, what)
+
 	if isNew || timingDiffers(former.Spec, j.Spec) || p.inactive(before, former) != p.inactive(now, j) {
 		p.startSchedule(ctx, j.Spec, isNew)
 	}

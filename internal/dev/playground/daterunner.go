@@ -112,6 +112,7 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 	if err != nil {
 		return err
 	}
+
 	in := &dynamodb.UpdateItemInput{
 		TableName: aws.String(l.table.Table()), Key: key,
 		UpdateExpression:          aws.String("SET #fence = :token REMOVE #owner, #run, #prev, #stop, #pending, #chain, #retry"),
@@ -123,6 +124,7 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 			"#chain": lockkit.AttrChain, "#retry": lockkit.AttrRetry,
 		},
 	}
+
 	_, err = l.client.UpdateItem(ctx, in)
 	if err == nil && spec.Partitions > 0 {
 		return l.releasePartitions(ctx, spec.Name)
@@ -130,6 +132,7 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 	if _, otherTick := errors.AsType[*types.ConditionalCheckFailedException](err); !otherTick {
 		return err
 	}
+
 	item := maps.Clone(key)
 	item[lockkit.AttrType] = attribute.String("LOCK")
 	item[lockkit.AttrFence] = attribute.Number(token)

@@ -210,6 +210,7 @@ func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, be
 // does not interrupt a run in progress.
 func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, before, tick time.Time, progress Progress) (run board.Run, err error) {
 	spec, runner := p.job(job).Spec, p.job(job).dates
+
 	state, err := p.LockState(stoppable, job)
 	if err != nil {
 		return run, causeOf(stoppable, err)
@@ -220,6 +221,7 @@ func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, be
 	if len(state.Partitions) > 0 { // each partition has its own lock, so acquiring the job's lock would not exclude them
 		return run, errors.New("the partitions of another tick are unfinished: wait for that tick, or skip it")
 	}
+
 	lease, err := p.dates.schedules.Acquire(stoppable, job, spec.Lease, lockkit.KeepTrying(), lockkit.WithoutTTL())
 	if err != nil {
 		return run, causeOf(stoppable, err)
@@ -232,19 +234,23 @@ func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, be
 			err = errors.Join(err, p.adoptSimulatedToken(bounded, job))
 		}
 	}()
+
 	if err := p.dates.prepareLock(ctx, spec, before, lease.Token()-1); err != nil {
 		return run, err
 	}
+
 	payload, err := p.job(job).tickInput(events.Tick{Time: tick, Source: events.KindSchedule, ID: fmt.Sprintf("played-%d", lease.Token()), Attempt: 1}, tick)
 	if err != nil {
 		return run, err
 	}
+
 	runner.setNow(tick)
 	c := &chain{Follow: Follow{Serial: p.options.AwaitDebugger, Ended: progress.Ended, Waits: progress.Waits}, p: p, job: p.job(job), function: runner.function, locks: p.dates.table}
 	result, err := c.run(ctx, stoppable, payload)
 	if err != nil {
 		return run, causeOf(stoppable, err)
 	}
+
 	run = result.Run
 	if result.FunctionError == "" && run.Result == nil { // the function does not use package singleton
 		run.Outcome = string(singleton.Completed)

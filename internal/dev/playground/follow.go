@@ -118,16 +118,19 @@ func (c *chain) record(result Invocation) (singleton.Result, error) {
 	if c.Ended != nil {
 		c.Ended(result.Result)
 	}
+
 	var r singleton.Result
 	if c.job.Adopted() == nil {
 		_ = json.Unmarshal(result.Payload, &r) // other responses have no outcome
 	} else if logged := result.Run.Result; logged != nil { // the response may be the handler's own
 		r = logged.Result
 	}
+
 	replacesCompletion := result.FunctionError != "" || r.Outcome == singleton.Completed
 	if !c.failed && (!c.completed || replacesCompletion) {
 		c.result = result
 	}
+
 	switch {
 	case result.FunctionError == lambda.ErrorExit && c.Crashes > 0 && c.job.Spec.FinishWithin > 0:
 		c.Crashes--
@@ -139,6 +142,7 @@ func (c *chain) record(result Invocation) (singleton.Result, error) {
 	case r.Outcome == singleton.Completed:
 		c.completed = true
 	}
+
 	c.continued = r.Outcome == singleton.Continued
 	c.nextCheck = time.Time{}
 	return r, nil

@@ -162,6 +162,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 	p.Endpoint.Network = p.options.Network
 	p.Endpoint.Now = p.dates.now
 	p.Endpoint.Locks = append(p.Endpoint.Locks, forDates(p.Locks))
+
 	if err := p.openLogs(); err != nil {
 		return err
 	}
@@ -171,6 +172,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	p.Lambda = lambda.New(lambda.Options{Observer: p.observeLambda, Region: p.region(), Speed: p.options.Speed})
 	p.account = &cloud.Account{Lambda: functions{p}, Stack: stack, Rule: p.observeEvent, Profile: p.options.Profile}
 	if profile := p.options.Profile; profile != nil {
@@ -178,11 +180,13 @@ func (p *Playground) open(ctx context.Context) (err error) {
 			p.Board.AddLine("", "", "a function is calling "+address+" with profile "+profile.Name)
 		}
 	}
+
 	if db := p.Endpoint.Memory(); db != nil {
 		if err := p.openTables(ctx, db); err != nil {
 			return err
 		}
 	}
+
 	if err := p.serve(ctx); err != nil {
 		return err
 	}
@@ -192,18 +196,21 @@ func (p *Playground) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	p.Client = endpoint.NewClient(p.URL)
 	if p.options.Endpoint != "" {
 		if err := p.tables.create(ctx, p.Client, p.tables.all); err != nil {
 			return err
 		}
 	}
+
 	if err := p.openStores(); err != nil {
 		return err
 	}
 	if err := p.releaseDeadLocks(ctx); err != nil {
 		return err
 	}
+
 	p.account.Manifest = p.manifest
 	for _, j := range p.jobs().current { // no process starts before the first tick
 		if err := p.deploy(j, p.Lambda.Create); err != nil {
@@ -211,6 +218,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 		}
 		p.showPastRuns(ctx, j.Spec.Name)
 	}
+
 	return nil
 }
 
@@ -238,6 +246,7 @@ func (p *Playground) openStores() (err error) {
 func (p *Playground) Close(ctx context.Context) error {
 	p.fail(nil)
 	p.Board.End()
+
 	for key := range p.held.Range {
 		if f, is := key.(fault); is {
 			p.held.release(f)
@@ -246,6 +255,7 @@ func (p *Playground) Close(ctx context.Context) error {
 	for _, j := range p.jobs().byName {
 		j.dates.awaitIdle(context.WithoutCancel(ctx)) // the simulation is already canceled
 	}
+
 	var err error
 	if p.Lambda != nil {
 		err = p.Lambda.Close() // waits for the last log event, so the log files can be closed next
@@ -256,10 +266,12 @@ func (p *Playground) Close(ctx context.Context) error {
 	if p.debugDir != "" {
 		err = errors.Join(err, os.RemoveAll(p.debugDir))
 	}
+
 	err = errors.Join(err, p.tables.drop(ctx, p.Client))
 	if p.server != nil {
 		err = errors.Join(err, p.server.Close(ctx))
 	}
+
 	p.started.Wait()
 	if p.saved != nil {
 		err = errors.Join(err, p.saved.Close())

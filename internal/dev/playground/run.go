@@ -40,6 +40,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err := errors.Join(CheckSpeed(o.Speed), o.checkOff()); err != nil {
 		return err
 	}
+
 	caller := ctx
 	p, ctx, err := Open(ctx, o)
 	if left, is := errors.AsType[*leftoverTablesError](err); is && caller.Err() != nil {
@@ -51,14 +52,17 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
+
 	var changes sync.WaitGroup
 	defer func() {
 		p.fail(nil)
 		changes.Wait() // a reload in progress may create a table that Close must delete
 		err = errors.Join(err, p.Close(context.WithoutCancel(ctx)))
 	}()
+
 	p.start(p.expireItems)
 	p.start(p.watchLocks)
+
 	p.print(Message{Event: "ready", URL: p.URL, Text: fmt.Sprintf("The playground runs at %s\nPress Ctrl-C to stop. To inspect jobs, set AWS_ENDPOINT_URL to that address and run `solotick --stack %s status`.", p.URL, stack)})
 	if hint := o.debugHint(); hint != "" {
 		p.printNote(hint)
@@ -81,6 +85,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if o.Logs != "" {
 		p.printNote("Job logs are in " + o.Logs)
 	}
+
 	p.start(p.printMessages)
 	p.startWith(ctx, &p.started)
 	p.StartObserver() //nolint:contextcheck // the observer runs until the playground closes
@@ -88,9 +93,11 @@ func Run(ctx context.Context, o Options) (err error) {
 		p.startSchedule(ctx, j.Spec, true)
 	}
 	changes.Go(func() { p.followChanges(ctx) })
+
 	if len(o.Command.Args) > 0 {
 		return p.runCommand(ctx)
 	}
+
 	<-ctx.Done()
 	p.print(Message{Event: "stopping", Text: "\nShutting down."})
 	if caller.Err() == nil { // the external DynamoDB stopped responding

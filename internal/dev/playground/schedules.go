@@ -72,6 +72,7 @@ func parseSchedule(spec job.Spec) (schedule.Schedule, *time.Location, error) {
 // runNow is set, the first tick fires immediately.
 func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bool) {
 	p.stopSchedule(spec.Name)
+
 	why := p.inactive(p.jobs(), p.job(spec.Name))
 	p.Board.SetUnscheduled(spec.Name, why)
 	p.showMonitoring(ctx, p.newStack(func(j *deployedJob) bool { return j.Spec.Name != spec.Name }).jobs)
@@ -83,8 +84,10 @@ func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bo
 		p.print(Message{Event: "schedule", Job: spec.Name, Text: runsAfter(spec)})
 		return
 	}
+
 	times, zone, _ := parseSchedule(spec) // checked above
 	p.printSchedule(spec, times, zone, runNow)
+
 	ctx, p.schedules[spec.Name] = context.WithCancel(ctx)
 	p.started.Go(func() {
 		begin := time.Now()
@@ -98,6 +101,7 @@ func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bo
 		default:
 			p.deliverDue(spec.Name, begin)
 		}
+
 		t := ticker{times: times, begin: begin, speed: p.options.Speed, now: wallClock}
 		t.run(ctx,
 			func(fires time.Time) { p.Board.SetNext(spec.Name, fires) },

@@ -107,6 +107,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 			return nil
 		},
 	}
+
 	all := map[string]func() error{
 		"kill":      func() error { return p.Lambda.Kill(a.Environment) },
 		"freeze":    func() error { return p.freeze(ctx, a.Environment) },
@@ -116,9 +117,11 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		"again":     func() error { return p.repeat(ctx, a.Run) },
 	}
 	maps.Copy(all, onJob)
+
 	if all[a.Do] == nil {
 		return fmt.Errorf("unknown action %q: must be one of %s", a.Do, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
+
 	if onJob[a.Do] != nil {
 		j = p.job(a.Job)
 		if j == nil || j.removed {
@@ -130,6 +133,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 			return fmt.Errorf("unknown job %q: must be one of %s", a.Job, strings.Join(names, ", "))
 		}
 	}
+
 	return all[a.Do]()
 }
 

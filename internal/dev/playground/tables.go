@@ -281,6 +281,7 @@ func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTab
 	if err != nil {
 		return err
 	}
+
 	var items []map[string]types.AttributeValue
 	for pages := dynamodb.NewScanPaginator(m.client, &dynamodb.ScanInput{TableName: in.TableName}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
@@ -289,6 +290,7 @@ func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTab
 		}
 		items = append(items, page.Items...)
 	}
+
 	if err := m.create(ctx, in, true); err != nil {
 		return err
 	}
@@ -297,6 +299,7 @@ func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTab
 			return err
 		}
 	}
+
 	var rejected []error
 	for _, item := range items {
 		if err := m.db.Put(*in.TableName, item); err != nil {
@@ -306,6 +309,7 @@ func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTab
 	if rejected != nil {
 		m.warn(fmt.Sprintf("The indexes of table %s changed. Dropped %d of its %d items that are no longer valid: %v", *in.TableName, len(rejected), len(items), rejected[0]))
 	}
+
 	return nil
 }
 

@@ -64,6 +64,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 	if err := p.Board.AwaitIdle(ctx, job); err != nil {
 		return fmt.Errorf("a scheduled run is still in progress: %w", err)
 	}
+
 	write := p.Endpoint.Hold(func(c endpoint.Call) bool {
 		return c.Operation == "TransactWriteItems" && len(c.Writes) > 0 && p.Board.IsCaller(job, c.Caller)
 	})
@@ -72,11 +73,13 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 		write.Release()
 		return err
 	}
+
 	step(1)
 	if err := p.freezeWith(first.Environment, write, true); err != nil {
 		return err
 	}
 	wait.For(ctx, time.Second) // give the user time to read
+
 	step(2)
 	if err := p.deliverNow(ctx, job, 1); err != nil {
 		return err
@@ -92,6 +95,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 	if next.ID == first.ID {
 		return errors.New("the frozen process was thawed or killed before the takeover")
 	}
+
 	step(3)
 	wait.For(ctx, time.Second)
 	if err := p.thaw(ctx, first.Environment); err != nil {
@@ -100,6 +104,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID == first.ID && r.HasMark("refused") }); err != nil {
 		return fmt.Errorf("the stale write was not observed: %w", err)
 	}
+
 	step(len(tourSteps))
 	return nil
 }

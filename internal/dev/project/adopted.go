@@ -108,6 +108,7 @@ func (in *input) keepTriggers(c command, j schema.JobSettings, o Options) (all [
 			c.err = errors.New("--keep-event cannot be used for a job whose template already sends solotick's tick event")
 		}
 	}
+
 	flags := o.templateFlags()
 	if c.fromFlag {
 		flags = append(flags, "--keep-event")
@@ -115,6 +116,7 @@ func (in *input) keepTriggers(c command, j schema.JobSettings, o Options) (all [
 			flags = append(flags, "--command", text)
 		}
 	}
+
 	local := j.Spec.Timeout
 	usesLocal := local != 0 && local == c.spec.Timeout
 	differsOnAWS := j.Timeout != 0 && local != j.Timeout
@@ -122,10 +124,12 @@ func (in *input) keepTriggers(c command, j schema.JobSettings, o Options) (all [
 		c.notes = append(c.notes, fmt.Sprintf("%s: warning: local runs use the timeout in %s, %s, but Lambda uses the function's Timeout, %s: remove the timeout from %[2]s",
 			name, describe.Spec, describe.FormatDuration(local), describe.FormatDuration(j.Timeout)))
 	}
+
 	advice, env := inputsAdvice(a), map[string]string{}
 	for _, variable := range []string{trigger.InputsVariable, trigger.PartitionedVariable, describe.Final} {
 		env[variable] = cmp.Or(in.env[variable], a.Variables[variable], j.Settings[variable])
 	}
+
 	for _, t := range a.Triggers {
 		c := c
 		if len(a.Triggers) > 1 {
@@ -138,6 +142,7 @@ func (in *input) keepTriggers(c command, j schema.JobSettings, o Options) (all [
 		c.notes = append(c.notes, tagNotes(name, c.spec, a)...)
 		all = append(all, c)
 	}
+
 	return all
 }
 
@@ -158,9 +163,11 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 			return err
 		}
 	}
+
 	settings.Name = ""
 	settings.Timeout = 0
 	settings.Lease = cmp.Or(o.Lease, settings.Lease)
+
 	a.Env = env
 	env[describe.Spec] = describe.WriteSpec(settings)
 	env[trigger.NameVariable] = c.spec.Name
@@ -169,16 +176,19 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 	if err != nil {
 		return err
 	}
+
 	if t := a.Trigger; t.InputErr == nil && !t.Observer {
 		if err := a.Config.CheckSource(t.Source()); err != nil {
 			return err
 		}
 	}
+
 	preview := !function.Installed && env[trigger.InputsVariable] == "" && !a.Trigger.Observer
 	c.notes = append(c.notes, guaranteeNotes(c.spec.Name, a, advice, preview)...)
 	if other := sharesLock(a, function.Triggers); other != "" {
 		c.notes = append(c.notes, fmt.Sprintf("%s: warning: on AWS, this schedule shares a lock with %s. If both are due at the same time, only one runs. To run both, add a field that distinguishes their inputs.", c.spec.Name, other))
 	}
+
 	if preview {
 		a.Env[trigger.InputsVariable] = localInputs(declaration(a.Trigger))
 		a.Config, err = trigger.Load(getenv)
@@ -189,6 +199,7 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 	if event, err := a.Trigger.Event(time.Now()); err == nil {
 		a.Env[trigger.PrimaryVariable] = a.Config.Classify(event).Trigger
 	}
+
 	spec, err := a.Config.Spec(c.spec.Name, cmp.Or(o.Timeout, c.spec.Timeout, job.DefaultTimeout))
 	if short, ok := errors.AsType[*trigger.TimeoutError](err); ok && !function.Installed && o.Timeout == 0 && o.Lease == 0 {
 		// Lambda's default timeout is too short for the lock. Raise it locally, so that users can
@@ -199,6 +210,7 @@ func (c *command) adopt(function *schema.Adoption, env map[string]string, advice
 	if err != nil {
 		return err
 	}
+
 	spec.Schedule = cmp.Or(a.Trigger.Schedule, spec.Schedule)
 	spec.TimeZone = cmp.Or(a.Trigger.TimeZone, spec.TimeZone)
 	a.Retries = cmp.Or(spec.Retries, function.Retries)
@@ -323,9 +335,11 @@ func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 			c.spec.Reserve = cmp.Or(c.spec.Reserve, derived.Reserve)
 		}
 	}
+
 	t := triggers[0]
 	fields, isObject := t.Fields()
 	_, reserved := manifest.Job{Event: fields}.Input([]byte("{}"))
+
 	flag, remedy := "--command", "add --keep-event"
 	if requested {
 		flag, remedy = "--tick-event", "omit the flag"
@@ -333,6 +347,7 @@ func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 	note := func(effect string) {
 		c.notes = append(c.notes, fmt.Sprintf("%s: %s %s: %s to run the function unchanged", c.spec.Name, flag, effect, remedy))
 	}
+
 	if len(triggers) > 1 || !isObject || reserved != nil {
 		note("cannot use the template's schedules and inputs, and sends only a tick")
 	} else {
@@ -343,6 +358,7 @@ func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 			note("overwrites the input fields tick, attempt and execution_id, and wraps the response in a run result")
 		}
 	}
+
 	if t.Off != nil {
 		note(fmt.Sprintf("ignores that the schedule is off (%v)", t.Off))
 	}

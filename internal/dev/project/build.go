@@ -33,6 +33,7 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 	if err != nil {
 		return jobs, err
 	}
+
 	first := l.current == nil
 	if first {
 		// Key the cache by directory, because several checkouts can share a module path.
@@ -44,10 +45,12 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		l.seen = l.snapshot()
 		defer l.logSlow(fmt.Sprintf("building %s", count(len(found), "function")))()
 	}
+
 	built, broken, err := l.build(ctx, found)
 	if err != nil {
 		return nil, err
 	}
+
 	var changed []program
 	for _, p := range built {
 		binary, isInstalled, err := p.read()
@@ -68,9 +71,11 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 	if first && changed == nil && !l.hasCommands {
 		return nil, l.noJob()
 	}
+
 	if err := l.describeAll(ctx, changed); err != nil {
 		return nil, err
 	}
+
 	jobs = slices.Concat(jobs, broken, changed)
 	rank := func(p program) int {
 		if before, known := l.current[p.name]; known && (p.description == nil || p.description.Job.Name == before.function.Spec.Name) {
@@ -184,6 +189,7 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 			rounds = append(rounds, []goPackage{p})
 			continue
 		}
+
 		name := executable(p.ImportPath)
 		if sameName[name] == len(rounds) {
 			rounds = append(rounds, nil)
@@ -191,6 +197,7 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 		rounds[sameName[name]] = append(rounds[sameName[name]], p)
 		sameName[name]++
 	}
+
 	var errs []error
 	for i, round := range rounds {
 		dir := filepath.Join(l.dir, strconv.Itoa(i+1))
@@ -203,6 +210,7 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 					continue
 				}
 			}
+
 			// Use a directory per package, so that its path is stable as jobs are added and removed.
 			own := fmt.Sprintf("%.4x", sha256.Sum256([]byte(p.ImportPath)))
 			name := executable(p.ImportPath)
@@ -212,6 +220,7 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 			})
 		}
 	}
+
 	if ctx.Err() != nil {
 		return nil, nil, context.Cause(ctx)
 	}

@@ -147,6 +147,7 @@ func readSpec(path string) (spec job.Spec, err error) {
 // the template's settings.
 func (in *input) readCommands(o Options) error {
 	all, err := in.parseCommands(o.Commands)
+
 	inGo := o.PrebuiltDir != "" || checkInModule() == nil
 	for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs)) {
 		j := in.schema.Jobs[name]
@@ -161,6 +162,7 @@ func (in *input) readCommands(o Options) error {
 		default:
 			c = deployedCommand(name, j)
 		}
+
 		c.spec.Schedule = cmp.Or(c.spec.Schedule, j.Schedule)
 		c.spec.TimeZone = cmp.Or(c.spec.TimeZone, j.TimeZone)
 		c.spec.Timeout = cmp.Or(c.spec.Timeout, j.Timeout)
@@ -174,6 +176,7 @@ func (in *input) readCommands(o Options) error {
 		}
 		all[name] = c
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		in.commands = append(in.commands, in.applyTriggers(all[name], o)...)
 	}

@@ -187,32 +187,38 @@ func (l *loader) startJob(p program, f goFunction) program {
 	if err != nil || a.Err != nil {
 		return l.as(p, f.name, spec, d, errors.Join(err, a.Err))
 	}
+
 	if l.Lease != 0 { // the description has the value of --lease, which does not apply on AWS
 		spec.Lease = f.settings().Lease
 	}
 	l.input.addJob(spec.Name, f.JobSettings)
+
 	warn := func(err error) {
 		if err != nil {
 			d.notes = append(d.notes, fmt.Sprintf("%s: warning: on AWS, runs fail: %v", f.name, err))
 		}
 	}
 	warn(trigger.CheckNative(text, spec))
+
 	variables := map[string]string{describe.Spec: describe.WriteSpec(spec), trigger.InputsVariable: a.Variables[trigger.InputsVariable]}
 	config, err := trigger.LoadGo(func(name string) string { return variables[name] })
 	if err != nil {
 		return l.as(p, f.name, spec, d, err)
 	}
+
 	if _, err := config.Spec(spec.Name, cmp.Or(f.Timeout, job.DefaultTimeout)); err != nil {
 		warn(err)
 	} else {
 		spec.Timeout = cmp.Or(f.Timeout, spec.Timeout)
 	}
+
 	for _, t := range a.Triggers {
 		if event, err := t.Event(time.Now()); err == nil {
 			predicted, _ := config.Predict(t.Source())
 			warn(cmp.Or(config.CheckEvent(predicted, event), config.CheckSource(t.Source())))
 		}
 	}
+
 	if !a.Triggers[0].Observer {
 		spec.Schedule = ""
 		spec.TimeZone = ""
@@ -229,6 +235,7 @@ func (l *loader) startJob(p program, f goFunction) program {
 			spec.TimeZone = t.TimeZone
 		}
 	}
+
 	spec.MemoryMB = cmp.Or(f.MemoryMB, spec.MemoryMB)
 	d.notes = slices.Concat(d.notes, tagNotes(f.name, spec, a), l.input.missingNotes(l.Options, spec.Name))
 	return l.as(p, f.name, spec, d, nil)

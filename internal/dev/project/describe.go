@@ -27,11 +27,13 @@ func (l *loader) describeAll(ctx context.Context, programs []program) error {
 		return err
 	}
 	defer os.RemoveAll(scratch)
+
 	endpoint, closeEndpoint, err := deadEndpoint(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeEndpoint()
+
 	env := l.isolatedEnv(endpoint)
 	var running sync.WaitGroup
 	for i := range programs {
@@ -42,11 +44,13 @@ func (l *loader) describeAll(ctx context.Context, programs []program) error {
 				p.description = &describe.Program{Version: describe.Version, Adopted: true}
 				return
 			}
+
 			env := maps.Clone(env)
 			if l.links(binary, "Wrap") { // many existing programs do their work directly unless they find one of Lambda's variables
 				env["AWS_LAMBDA_FUNCTION_NAME"] = filepath.Base(p.dir)
 				env["LAMBDA_TASK_ROOT"] = p.dir
 			}
+
 			description, reason := l.describe(ctx, p, filepath.Join(scratch, strconv.Itoa(i)), env)
 			if description == nil {
 				p.skip(p.name, reason)
@@ -55,6 +59,7 @@ func (l *loader) describeAll(ctx context.Context, programs []program) error {
 			p.description = description
 		})
 	}
+
 	running.Wait()
 	return context.Cause(ctx)
 }
@@ -127,8 +132,10 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 		return nil, err.Error()
 	}
 	defer output.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, l.describeTimeout)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, p.built)
 	cmd.Dir = p.dir
 	cmd.Stdout = output
@@ -137,15 +144,18 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
 	cmd.Env = append(cmd.Env, describe.File+"="+descriptionFile)
+
 	killAll := group.Own(cmd)
 	began := time.Now()
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Sprintf("cannot start the binary: %v; build it for the local platform", err)
 	}
 	p.started = true
+
 	err = cmd.Wait()
 	timedOut := ctx.Err() != nil
 	killAll()
+
 	if text, err := os.ReadFile(descriptionFile); err == nil {
 		if json.Unmarshal(text, &description) != nil || description == nil || description.Version < 1 {
 			return nil, "unsupported job description format; build the job and the CLI from the same solotick version"
@@ -155,6 +165,7 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	if p.wraps { // an existing function may need its variables or a service before it reaches Wrap
 		return &describe.Program{Version: describe.Version, Adopted: true}, ""
 	}
+
 	end := "exited"
 	exit, failed := errors.AsType[*exec.ExitError](err)
 	if timedOut {

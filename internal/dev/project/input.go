@@ -38,6 +38,7 @@ func (o Options) readInput() (*input, error) {
 	if l := o.Lease; l != 0 && (l < job.MinLease || l > job.MaxLease || l%time.Millisecond != 0) {
 		errs = append(errs, fmt.Errorf("invalid lease %s: must be between %s and %s, in whole milliseconds", l, job.MinLease, job.MaxLease))
 	}
+
 	if info, err := os.Stat(o.DotEnv); err == nil && info.Mode().IsRegular() { // a .env directory is a Python virtual environment
 		in.env, err = in.readVariables(o.DotEnv)
 		if err != nil { // the file may belong to another tool
@@ -45,6 +46,7 @@ func (o Options) readInput() (*input, error) {
 			in.env = map[string]string{}
 		}
 	}
+
 	given := map[string]string{}
 	for _, path := range o.EnvFiles {
 		env, err := in.readVariables(path)
@@ -56,12 +58,14 @@ func (o Options) readInput() (*input, error) {
 		errs = append(errs, err)
 		given[name] = value
 	}
+
 	for name := range in.env {
 		if _, is := given[name]; !is {
 			in.fromDotEnv[name] = true
 		}
 	}
 	maps.Copy(in.env, given)
+
 	in.spec = in.env[describe.Spec]
 	delete(in.env, describe.Spec)
 	delete(in.fromDotEnv, describe.Spec)
@@ -69,10 +73,12 @@ func (o Options) readInput() (*input, error) {
 		overridden := lockSettings.MatchString(name) && slices.Contains(o.Overrides, name+"="+in.env[name])
 		return reservedNames.MatchString(name) && !overridden
 	})
+
 	errs = append(errs, in.readSchemas(o))
 	if err := errors.Join(errs...); err != nil {
 		return nil, err // without valid schemas, the seed data would cause misleading errors
 	}
+
 	errs = append(errs, in.readCommands(o))
 	for _, path := range o.Items {
 		errs = append(errs, readFile(path, func(text []byte) error {
@@ -84,6 +90,7 @@ func (o Options) readInput() (*input, error) {
 			return err
 		}))
 	}
+
 	return in, errors.Join(errs...)
 }
 

@@ -29,6 +29,7 @@ func (in *input) missingValues(function string) (m missingValues) {
 			m.references = append(m.references, references(errors.Join(a.Err, t.Off, t.InputErr))...)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(j.Others)) {
 		switch _, set := in.env[name]; {
 		case set:
@@ -42,6 +43,7 @@ func (in *input) missingValues(function string) (m missingValues) {
 			m.flags = append(m.flags, "--env", name+"=VALUE")
 		}
 	}
+
 	slices.Sort(m.references)
 	m.references = slices.Compact(m.references)
 	for _, name := range m.references {
@@ -50,6 +52,7 @@ func (in *input) missingValues(function string) (m missingValues) {
 	if m.withheld != nil {
 		m.flags = append(m.flags, "--template-env")
 	}
+
 	return m
 }
 

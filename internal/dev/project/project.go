@@ -187,11 +187,13 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	if template != "" {
 		l.input.notes = append(l.input.notes, "Using the template "+template+".")
 	}
+
 	defer func() {
 		if err != nil && l.lock != nil {
 			err = errors.Join(err, l.lock.Close())
 		}
 	}()
+
 	commands := l.commands(ctx)
 	programs, problems, err := l.programs(ctx, commands)
 	if err != nil {
@@ -202,11 +204,13 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 			programs[i].assumeJob(l.input.schema.Jobs)
 		}
 	}
+
 	all := append(l.deploy(programs), commands...)
 	programs, problems, err = l.choose(all, problems)
 	if err != nil {
 		return nil, l.explain(err)
 	}
+
 	programs, invalid, err := l.validate(programs)
 	if err != nil {
 		return nil, err
@@ -220,20 +224,24 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 			problems = append(problems, err.Error())
 		}
 	}
+
 	p, err := l.newProject(programs)
 	if err != nil {
 		return nil, err
 	}
+
 	if l.PrebuiltDir == "" || l.hasCommands {
 		p.loader = l
 		p.setProblems(problems, all)
 	} else { // prebuilt binaries are never rebuilt
 		p.Notes = append(p.Notes, problems...)
 	}
+
 	p.Notes = append(p.Notes, l.functionNotes()...)
 	if note := newerRelease(p.Functions, version.Own(version.Module)); note != "" {
 		p.Notes = append(p.Notes, note)
 	}
+
 	return p, nil
 }
 
@@ -282,6 +290,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case !l.hasCommands || l.wantsPackages(commands):
 		programs, err = l.moduleJobs(ctx)
 	}
+
 	templateIsOnlySource := len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0
 	needsGoJobs := !l.hasCommands || len(l.goPackages) > 0 || l.PrebuiltDir != ""
 	switch {
@@ -295,6 +304,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case err != nil && !errors.Is(err, ErrNoJob) && !errors.Is(err, ErrNoModule):
 		problems = append(problems, err.Error())
 	}
+
 	if l.seen == nil {
 		l.seen = l.snapshot()
 	}
@@ -303,6 +313,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 			problems = append(problems, "Cannot write job logs to files: "+err.Error())
 		}
 	}
+
 	return programs, problems, nil
 }
 

@@ -36,21 +36,25 @@ func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 		<-ctx.Done()
 		return Change{}, context.Cause(ctx)
 	}
+
 	l.watchDependencies(ctx) // slow, so do it before a change arrives
 	before := l.seen
 	if err := l.awaitChange(ctx); err != nil {
 		return Change{}, err
 	}
+
 	var c Change
 	if l.seen[l.Flags] != before[l.Flags] {
 		c.Notes = append(c.Notes, l.Flags+" changed: restart to apply the new flags")
 	}
+
 	known := l.functionNotes()
 	inputValid := l.rereadInput(&c)
 	l.rebuild(ctx, &c, inputValid)
 	if ctx.Err() != nil {
 		return Change{}, context.Cause(ctx)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(l.current)) {
 		c.Functions = append(c.Functions, l.current[name].function)
 	}
@@ -59,6 +63,7 @@ func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 			c.Notes = append(c.Notes, note)
 		}
 	}
+
 	return c, nil
 }
 
@@ -106,6 +111,7 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 			}
 		}
 	}
+
 	programs = l.deploy(programs)
 	for i, p := range append(programs, l.commands(ctx)...) {
 		before, known := l.current[p.name]
@@ -125,11 +131,13 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 			}
 			continue
 		}
+
 		next[p.name] = now
 		if known && changed {
 			c.Renewed = append(c.Renewed, now.function.Spec.Name)
 		}
 	}
+
 	l.current = next
 }
 

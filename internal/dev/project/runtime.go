@@ -25,12 +25,14 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 		}
 		return nil, err
 	}
+
 	name := c.words[0]
 	handler := c.words[len(c.words)-1]
 	search := c.dir
 	if c.code.Inline != "" && !c.fromFlag { // inline code is stored in the cache, but .venv is in the project
 		search, _ = os.Getwd()
 	}
+
 	isNode := name == nodeClient
 	program, err := findProgram(name, search)
 	if err != nil && isNode {
@@ -49,10 +51,12 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 	if err != nil {
 		return nil, executableError(name)
 	}
+
 	words := withInterpreter(program, search)
 	if slices.Contains(c.words, pythonClient) && !l.hasPythonClient(ctx, words) {
 		return nil, setupError(fmt.Sprintf("%s has no module %s: pip install %[2]s boto3", name, pythonClient))
 	}
+
 	language, _ := languageOf(filepath.Base(name))
 	paths, notes := c.layerPaths()
 	r := &Runtime{
@@ -64,6 +68,7 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 			return nil, err
 		}
 	}
+
 	return r, l.addClients(r)
 }
 

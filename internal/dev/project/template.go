@@ -136,6 +136,7 @@ func (l *loader) findCode(c *command) error {
 	default:
 		return nil
 	}
+
 	name := c.spec.Name
 	if c.adopted != nil {
 		name = c.adopted.Function
@@ -165,6 +166,7 @@ func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 	paths = map[string][]string{}
 	language, _ := languageOf(c.code.Runtime)
 	major := strings.TrimSuffix(strings.TrimPrefix(c.code.Runtime, "nodejs"), ".x")
+
 	for _, layer := range slices.Backward(c.code.Layers) {
 		search := map[string][]string{
 			"PATH":       {"bin"},
@@ -176,6 +178,7 @@ func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 		} else if layer.Built {
 			search["NODE_PATH"] = append(search["NODE_PATH"], "node_modules")
 		}
+
 		used := exists(filepath.Join(layer.Dir, "solotick")) // the wrapper's own layer
 		for variable, dirs := range search {
 			for _, dir := range dirs {
@@ -190,6 +193,7 @@ func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 			notes = append(notes, fmt.Sprintf("%s: layer %s is not loaded: it has no python, nodejs/node_modules or bin directory, and /opt is not emulated", c.spec.Name, layer.Dir))
 		}
 	}
+
 	return paths, notes
 }
 

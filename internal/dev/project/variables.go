@@ -69,6 +69,7 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 	for _, from := range []map[string]string{in.schema.Variables, j.Tables, j.Settings, in.env} {
 		maps.Copy(env, from)
 	}
+
 	wanted, tables := map[string]bool{}, 0
 	for _, v := range p.Variables {
 		wanted[v.Name] = true
@@ -76,6 +77,7 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 			tables++
 		}
 	}
+
 	all := slices.Clone(p.Variables)
 	for _, name := range slices.Sorted(maps.Keys(j.Others)) {
 		_, set := in.env[name] // an empty value in .env is only a placeholder
@@ -84,6 +86,7 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 		}
 		wanted[name] = true
 	}
+
 	for _, v := range all {
 		if env[v.Name] == "" && v.Kind == describe.Table {
 			env[v.Name] = tableFor(v.Name, tables == 1, in.schema.Names())
@@ -94,6 +97,7 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 			complete = false
 		}
 	}
+
 	if sizeOf(env) > maxEnv { // a project-wide .env file can exceed the limit
 		maps.DeleteFunc(env, func(name, _ string) bool { return in.fromDotEnv[name] && !wanted[name] })
 	}

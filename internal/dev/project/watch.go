@@ -121,16 +121,19 @@ func (l *loader) watchDependencies(ctx context.Context) {
 	if programs == nil || l.module.Path == "" {
 		return
 	}
+
 	packages, err := goList(ctx, ".", "Dir,GoFiles,EmbedFiles,Standard,Module", programs, "-deps")
 	if err != nil {
 		return // the build reports the error
 	}
+
 	watch := func(path string) {
 		if _, known := l.seen[path]; !known && !l.dependencies[path] { // refreshing a known file's state would hide an edit made during the build
 			l.seen.add(path)
 		}
 		l.dependencies[path] = true
 	}
+
 	for _, p := range packages {
 		if p.Standard || !p.Module.isLocal() {
 			continue
@@ -140,6 +143,7 @@ func (l *loader) watchDependencies(ctx context.Context) {
 			files = slices.Concat(files, p.GoFiles)
 			watch(p.Dir)
 		}
+
 		for _, name := range files {
 			path := filepath.Join(p.Dir, name)
 			watch(path)

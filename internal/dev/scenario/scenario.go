@@ -63,6 +63,7 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 	if o.WithoutFencing {
 		line.printf("WITHOUT FENCING: order-sweeper's writes are unfenced, and the cache target ignores tokens\n")
 	}
+
 	following, stop := context.WithCancel(ctx)
 	var printing sync.WaitGroup
 	printing.Go(func() {
@@ -73,6 +74,7 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 			line.showProgress(following)
 		}
 	})
+
 	err := e.runSteps(ctx)
 	stop()
 	printing.Wait()
@@ -82,6 +84,7 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 	if err != nil {
 		return false, err
 	}
+
 	var results []result
 	for _, s := range e.scenarios {
 		common, err := s.jobResult(ctx)
@@ -94,6 +97,7 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 		}
 		results = append(results, r)
 	}
+
 	if o.Trace {
 		line.printCosts(results)
 	}

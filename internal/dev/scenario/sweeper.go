@@ -31,6 +31,7 @@ type placedOrder struct {
 func setUpSweeper(of *scenario, now time.Time) {
 	s := &sweeperScenario{scenario: of, begin: now}
 	s.variables = map[string]string{"SOLOTICK_ORDERS_TABLE": s.tables.orders}
+
 	again := expect("the same tick delivered again", singleton.Duplicate)
 	again.requests = 1
 	s.steps = []step{
@@ -64,6 +65,7 @@ func setUpSweeper(of *scenario, now time.Time) {
 			s.place("order-10", 2, true), s.runNormally(10), s.retry(8, singleton.Superseded, false),
 		}},
 	}
+
 	s.collect = s.collectOrders
 }
 

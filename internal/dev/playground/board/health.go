@@ -36,9 +36,11 @@ func (b *Board) assess(j *JobView, s control.State, now time.Time) {
 			spec.Schedule = ""
 		}
 	}
+
 	j.report = health.Assess(health.Input{Job: m.Job, Lock: s, Watched: m.Watched, Delivered: m.Delivered, Evidence: &m.Evidence, Now: now})
 	pipeline := health.Pipeline{Lookup: b.report, Now: now}
 	r := pipeline.Complete(j.report)
+
 	j.Paused = nil
 	j.Chain = webui.ChainOf(r, now)
 	j.Waiting = ""
@@ -48,12 +50,14 @@ func (b *Board) assess(j *JobView, s control.State, now time.Time) {
 	if r.Paused {
 		j.Paused = &Paused{By: s.Paused.By, Why: s.Paused.Why, At: ms(s.Paused.At)}
 	}
+
 	if b.findProcess(func(p *process) bool { return p.Job == j.Name && p.DebuggerPaused }) != nil {
 		// A debugger pause looks like a crash.
 		r.Overdue = time.Time{}
 		r.Cause = ""
 		r.Failure = ""
 	}
+
 	j.Problem = cmp.Or(r.Cause, r.Failure)
 	j.shown = r
 	j.strip.SetState(r, now)

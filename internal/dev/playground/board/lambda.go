@@ -124,16 +124,19 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	if p.run == nil {
 		b.beginRun(p, e)
 	}
+
 	b.touch(p.run)
 	p.run.Invoked = ms(e.Time)
 	p.run.Delivered = e.Time
 	p.run.details.event = e.Payload
+
 	if j := b.job(p.Job); j != nil && j.Holder != nil && j.Holder.Label == p.logStream && j.Holder.Since >= p.run.Invoked {
 		holder := *j.Holder // the process was seen holding the lock before its invocation was reported
 		holder.Environment = p.ID
 		j.Holder = &holder
 		b.setAcquired(p.run, j.Token, time.UnixMilli(holder.Since))
 	}
+
 	now := e.Time
 	if p.Simulated {
 		now = now.AddDate(200, 0, 0) // accept future ticks
@@ -142,8 +145,10 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	if err != nil {
 		return // the function reports the invalid event
 	}
+
 	p.run.Tick = ms(tick.Time)
 	p.run.forced = tick.Force
+
 	verb, what := "delivered", "an event without a tick"
 	if e.Attempt > 1 {
 		verb = "Lambda retried"
@@ -164,6 +169,7 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 		p.run.Partition = &tick.Partition
 		what = fmt.Sprintf("partition %d of %s", tick.Partition, what)
 	}
+
 	b.addLine(e.Time, p.Job, p.ID, "", verb+": "+what)
 }
 
@@ -218,6 +224,7 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	r := p.run
 	b.touch(r)
 	r.details.failure = failureOf(r.Result, e.Result)
+
 	if r.Outcome == "" { // the run logged no result
 		outcome, why := r.outcomeOf(e.Result)
 		setOutcome(r, outcome, why)
@@ -231,6 +238,7 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 			b.addLine(e.Time, p.Job, p.ID, "trouble", "ended without a result: "+r.Outcome)
 		}
 	}
+
 	r.Ended = ms(e.Time)
 	for _, kind := range []string{"frozen", "cut", "debugged"} {
 		b.endSpan(r, kind, e.Time)
@@ -238,6 +246,7 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	p.run = nil
 	p.Busy = false
 	b.view.Counts.Runs++
+
 	if j := b.job(p.Job); j != nil {
 		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Badge: r.Badge}
 		if r.Simulated {

@@ -69,6 +69,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return // the client disconnected
 	}
+
 	if a.isForProfile(r, body) {
 		a.Profile.forward(w, r, body)
 		return
@@ -81,6 +82,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.getSchedule(w, name)
 		return
 	}
+
 	operations := map[string]func([]byte) (any, error){
 		"AWSEvents.PutEvents":                    operation(a.putEvents),
 		"AmazonSSM.GetParametersByPath":          operation(a.getParameters),
@@ -95,6 +97,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reject(w, r, cmp.Or(target, signatureOf(r).service))
 		return
 	}
+
 	out, err := run(body)
 	if apiErr, is := errors.AsType[*apiError](err); is {
 		respond(w, http.StatusBadRequest, apiErr)
@@ -104,6 +107,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		respond(w, http.StatusInternalServerError, newError("InternalFailure", "%v", err))
 		return
 	}
+
 	respond(w, http.StatusOK, out)
 }
 

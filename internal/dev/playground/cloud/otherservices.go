@@ -128,10 +128,12 @@ func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 	if strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
 		return nil, errors.New("cannot re-sign a body with chunk signatures: disable chunked encoding in the client")
 	}
+
 	address, region, err := p.address(signed.service, signed.region)
 	if err != nil {
 		return nil, err
 	}
+
 	out := r.Clone(r.Context())
 	out.RequestURI = ""
 	out.Host = address.Host
@@ -142,6 +144,7 @@ func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 	for _, name := range []string{"Authorization", "X-Amz-Date", "X-Amz-Security-Token", "Connection", "Content-Length"} {
 		out.Header.Del(name)
 	}
+
 	sum := sha256.Sum256(body)
 	hash := hex.EncodeToString(sum[:])
 	if signed.service == "s3" {
@@ -155,6 +158,7 @@ func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 	if err := signer.SignHTTP(r.Context(), credentials, out, hash, signed.service, region, time.Now()); err != nil {
 		return nil, err
 	}
+
 	if _, known := p.used.LoadOrStore(address.Host, true); !known {
 		p.Used(address.Host)
 	}
@@ -191,6 +195,7 @@ func reject(w http.ResponseWriter, r *http.Request, what string) {
 	service := signatureOf(r).service
 	message := fmt.Sprintf("solotick does not emulate %s: set an endpoint for it, for example --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
 		what, cmp.Or(variables[service], strings.ToUpper(service), "SERVICE"))
+
 	type errorBody struct{ Code, Message string }
 	var body any
 	switch {
@@ -214,6 +219,7 @@ func reject(w http.ResponseWriter, r *http.Request, what string) {
 		respond(w, http.StatusBadRequest, &apiError{code, message})
 		return
 	}
+
 	w.Header().Set("Content-Type", "text/xml")
 	w.WriteHeader(http.StatusBadRequest)
 	_ = xml.NewEncoder(w).Encode(body) // fails if the client is gone

@@ -107,6 +107,7 @@ func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
@@ -116,6 +117,7 @@ func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 			err = errors.Join(err, lock.Close())
 		}
 	}()
+
 	free, err := local.TryLock(lock)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", lock.Name(), err)
@@ -124,6 +126,7 @@ func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 		at, err := io.ReadAll(lock)
 		return nil, errors.Join(&InUseError{At: string(at)}, err)
 	}
+
 	s := &Store{dir: dir, lock: lock, db: db, Header: Header{Format: format, Since: time.Now().UTC().Truncate(time.Second), Tables: map[string]Table{}}}
 	if err := s.openProcesses(); err != nil {
 		return nil, err
@@ -131,6 +134,7 @@ func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 	if fresh {
 		return s, nil
 	}
+
 	file, err := os.Open(s.path())
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
@@ -143,6 +147,7 @@ func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 		_ = s.processes.Close() // nothing was written
 		return nil, fmt.Errorf("cannot read the saved tables in %s: %w; %w", s.path(), err, ErrDamaged)
 	}
+
 	return s, nil
 }
 

@@ -28,6 +28,7 @@ func Serverless(text string) (all []Function) {
 		return nil
 	}
 	_ = document.Decode(&service) // after a type error, the other values are still set
+
 	for _, name := range slices.Sorted(maps.Keys(service.Functions)) {
 		own := service.Functions[name]
 		for _, event := range own.Events {
@@ -40,6 +41,7 @@ func Serverless(text string) (all []Function) {
 			if !scheduled && fields["schedule"].Kind == 0 {
 				continue
 			}
+
 			f := Function{
 				Name: name, Handler: literal(own.Handler), Dir: literal(own.Module),
 				Runtime: literal(cmp.Or(own.Runtime, service.Provider.Runtime, "nodejs")),
@@ -53,6 +55,7 @@ func Serverless(text string) (all []Function) {
 			all = append(all, f)
 		}
 	}
+
 	return all
 }
 

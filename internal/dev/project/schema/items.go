@@ -69,16 +69,19 @@ func (r *itemReader) read(value json.RawMessage) error {
 	if value[0] == '[' {
 		return r.list(r.table, value)
 	}
+
 	o := fields(value)
 	if o == nil {
 		return fmt.Errorf("%s is not an item; %s", value, expectedItems)
 	}
+
 	if isObject(o["RequestItems"]) { // --cli-input-json format
 		o = fields(o["RequestItems"])
 	}
 	if isList(o["Items"]) && !slices.Contains(r.schema.Names(), "Items") { // scan or query output
 		return r.list(r.table, o["Items"])
 	}
+
 	lists := len(o) > 0
 	for _, v := range o {
 		lists = lists && isList(v)
@@ -86,6 +89,7 @@ func (r *itemReader) read(value json.RawMessage) error {
 	if !lists { // a single item, because a map of tables would contain only lists
 		return r.add(r.table, o)
 	}
+
 	for name, v := range o {
 		if len(r.schema.Tables) == 0 {
 			return fmt.Errorf("unknown table %q: define it with --schema", name)
@@ -122,15 +126,18 @@ func (r *itemReader) add(table string, o object) error {
 	if o["DeleteRequest"] != nil {
 		return fmt.Errorf("table %s: DeleteRequest is not supported in seed data", table)
 	}
+
 	for _, wrapperKey := range []string{"PutRequest", "Item"} {
 		if inner := o[wrapperKey]; len(o) == 1 && isObject(inner) {
 			o = fields(inner)
 		}
 	}
+
 	number := len(r.items[table]) + 1
 	if problem := deepAttribute(o); problem != "" { // before the conversion, which doubles the depth
 		return fmt.Errorf("item %d of table %s: %s", number, table, problem)
 	}
+
 	i := slices.IndexFunc(r.schema.Tables, func(t dynamodb.CreateTableInput) bool { return *t.TableName == table })
 	key := []string{table}
 	for _, k := range r.schema.Tables[i].KeySchema {
@@ -144,13 +151,16 @@ func (r *itemReader) add(table string, o object) error {
 		}
 		key = append(key, string(encode(o[name])))
 	}
+
 	if problem := cmp.Or(deepAttribute(o), invalidAttribute(o)); problem != "" {
 		return fmt.Errorf("item %d of table %s: %s", number, table, problem)
 	}
+
 	id := strings.Join(key, "\n") // compact JSON contains no newline
 	if other := r.keys[id]; other != 0 {
 		return fmt.Errorf("items %d and %d of table %s have the same key: remove one", other, number, table)
 	}
+
 	r.keys[id] = number
 	r.items[table] = append(r.items[table], encode(o))
 	r.found = true

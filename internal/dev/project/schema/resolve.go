@@ -66,6 +66,7 @@ func (t template) simplify(value any) any {
 		}
 		return value
 	}
+
 	switch value := value.(type) {
 	case []any:
 		list := []any{}
@@ -193,6 +194,7 @@ func (e *evaluation) call(name string, argument any) any {
 			return found
 		}
 	}
+
 	e.reject(name)
 	return nil
 }

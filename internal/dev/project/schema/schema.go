@@ -113,6 +113,7 @@ func (s *Schema) read(value json.RawMessage, base template) error {
 		}
 		return nil
 	}
+
 	var file struct {
 		TableName string
 		Table     json.RawMessage // describe-table output
@@ -122,6 +123,7 @@ func (s *Schema) read(value json.RawMessage, base template) error {
 	if err := decode(value, &file); err != nil {
 		return fmt.Errorf("%s; %s", describeTypeError(err), expected)
 	}
+
 	switch {
 	case file.Resources != nil:
 		if unique, notes := dropJSONDuplicates(value); notes != nil {
@@ -139,6 +141,7 @@ func (s *Schema) read(value json.RawMessage, base template) error {
 	case file.Table != nil:
 		return s.read(file.Table, base)
 	}
+
 	var t table
 	if err := json.Unmarshal(value, &t); err != nil {
 		return fmt.Errorf("table %q: %s", file.TableName, describeTypeError(err))
@@ -151,6 +154,7 @@ func (s *Schema) read(value json.RawMessage, base template) error {
 	case t.KeySchema == nil:
 		return fmt.Errorf("table %q has no KeySchema; %s", file.TableName, expected)
 	}
+
 	return s.Add(Schema{Tables: []dynamodb.CreateTableInput{t.input(file.TableName)}})
 }
 

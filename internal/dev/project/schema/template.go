@@ -120,16 +120,19 @@ func (t template) schema() (Schema, error) {
 	if err != nil {
 		return Schema{}, err
 	}
+
 	for _, f := range functions { // the playground creates its own lock table
 		delete(tables, resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]))
 	}
 	names := tableNames(tables)
+
 	// Saved data is stored under the local table names, so those names must not change with
 	// --parameter. Resolve TableName only after the local names have been chosen.
 	for id, table := range tables {
 		table.TableName = t.simplify(table.TableName)
 		tables[id] = table
 	}
+
 	s := Schema{Jobs: map[string]JobSettings{}}
 	for _, id := range slices.Sorted(maps.Keys(tables)) {
 		table := tables[id].withPrimaryKey()
@@ -140,13 +143,16 @@ func (t template) schema() (Schema, error) {
 			return Schema{}, err
 		}
 	}
+
 	s.Variables = commonVariables(functions, tables, names)
 	s.References = slices.Concat(slices.Sorted(maps.Keys(t.Parameters)), slices.Sorted(maps.Keys(t.Resources)))
+
 	t.fallback = func(id string) string { return names[id] }
 	s.Jobs, s.Skipped, err = t.jobs(functions, schedules, func(value any) string { return tableOf(value, tables, names) })
 	if err != nil {
 		return Schema{}, err
 	}
+
 	return s, nil
 }
 
@@ -161,6 +167,7 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 		byID[id] = j
 		names[id] = cmp.Or(j.Spec.Name, jobName(f.Description, functionPrefix))
 	}
+
 	for _, scheduleID := range slices.Sorted(maps.Keys(schedules)) {
 		x := schedules[scheduleID]
 		id := cmp.Or(t.target(x.Target.Arn, functions), scheduleID) // the function may be in another stack
@@ -176,6 +183,7 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 			names[id] = name
 		}
 	}
+
 	callers, skipped := t.callers(functions)
 	jobs := map[string]JobSettings{}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
@@ -189,6 +197,7 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 			if callers[id].triggers == nil {
 				continue
 			}
+
 			t.adopt(&j, id, f, callers[id])
 			name = literal[string](f.FunctionName)
 			if _, taken := jobs[name]; taken || name == "" {
@@ -198,13 +207,16 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 				}
 			}
 		}
+
 		t.classifyVariables(&j, f, tableName)
 		if j.Wrapped != nil { // in a Go job, solotick.Table accepts a name or an ARN
 			j.Notes = append(j.Notes, variableNotes(f, j)...)
 		}
 		jobs[name] = j
 	}
+
 	t.localizeAfter(jobs, functions)
+
 	if len(jobs) == 0 && len(functions) > 0 {
 		skipped = append(skipped, "functions without a schedule: "+strings.Join(slices.Sorted(maps.Keys(functions)), ", "))
 	}

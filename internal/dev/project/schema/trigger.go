@@ -163,10 +163,12 @@ func (t template) trigger(trigger Trigger, schedule, target map[string]any) Trig
 		trigger.Schedule = strings.TrimSpace(expression)
 		trigger.TimeZone = zone
 	}
+
 	state, stateErr := t.property("state", first(schedule, "State", "Enabled"))
 	if slices.Contains([]string{"disabled", "false", "no", "off"}, strings.ToLower(state)) {
 		stateErr = ErrDisabled
 	}
+
 	trigger.Resource = cmp.Or(literal[string](schedule["Name"]), trigger.Resource)
 	input := target["Input"]
 	if path := target["InputPath"]; path != nil {
@@ -183,16 +185,19 @@ func (t template) trigger(trigger Trigger, schedule, target map[string]any) Trig
 			trigger.Paths[name] = literal[string](path)
 		}
 	}
+
 	trigger.Input, trigger.InputErr = t.property("input", input)
 	if name, _ := intrinsic(input); name == "" && literal[map[string]any](input) != nil {
 		trigger.InputErr = fmt.Errorf("invalid input %s: must be a string, so put the JSON in single quotes", encode(input))
 	}
+
 	if trigger.Scheduler || trigger.Paths != nil { // a <placeholder> can expand to the whole default event
 		const eventSize = 512 // without the trigger's name
 		if !t.budget.spend(strings.Count(trigger.Input, "<") * (eventSize + len(trigger.Resource))) {
 			return trigger
 		}
 	}
+
 	_, trigger.InputErr = trigger.Event(time.Time{})
 	trigger.Off = errors.Join(expressionErr, zoneErr, stateErr)
 	return trigger
@@ -205,6 +210,7 @@ func (t template) target(value any, functions map[string]function) string {
 		id, _, _ := strings.Cut(name, ".")
 		return id
 	}
+
 	for range 3 { // follow at most three references: alias, version, function
 		name, _ := t.text(value)
 		if _, rest, ok := strings.Cut(name, ":function:"); ok {
@@ -214,6 +220,7 @@ func (t template) target(value any, functions map[string]function) string {
 		if name == "" {
 			return ""
 		}
+
 		if _, ok := functions[name]; ok {
 			return name
 		}
@@ -222,6 +229,7 @@ func (t template) target(value any, functions map[string]function) string {
 			value = t.properties(r.Properties)["FunctionName"]
 			continue
 		}
+
 		for _, id := range slices.Sorted(maps.Keys(functions)) {
 			// SAM generates the logical ID <function>Alias<name>.
 			isAlias := !isResource && strings.HasPrefix(name, id+"Alias")
@@ -231,5 +239,6 @@ func (t template) target(value any, functions map[string]function) string {
 		}
 		break
 	}
+
 	return ""
 }

@@ -20,6 +20,7 @@ var harmless = regexp.MustCompile(`^(|-?\d{1,9}(\.\d+)?|(\d{1,5}(\.\d+)?(ms|[smh
 func (t template) classifyVariables(j *JobSettings, f function, tableName func(any) string) {
 	j.Tables = map[string]string{}
 	j.Others = map[string]string{}
+
 	for property, variable := range map[string]string{"LogFormat": "AWS_LAMBDA_LOG_FORMAT", "ApplicationLogLevel": "AWS_LAMBDA_LOG_LEVEL"} {
 		if value, err := t.property(property, f.LoggingConfig[property]); j.Adoption != nil && value != "" {
 			put(&j.Settings, variable, value)
@@ -27,6 +28,7 @@ func (t template) classifyVariables(j *JobSettings, f function, tableName func(a
 			j.Others[variable] = ""
 		}
 	}
+
 	explicit := slices.Collect(maps.Values(t.overrides)) // values that the user passed with --parameter
 	for variable, value := range f.Environment.Variables {
 		text, err := t.text(value)
