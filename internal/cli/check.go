@@ -124,6 +124,7 @@ func (t *target) check(cmd *cobra.Command, stack *check.Stack, all []check.Check
 	for _, j := range stack.Jobs {
 		widths[2] = max(widths[2], len(j.Name()))
 	}
+
 	report := check.Report{Stack: stack.Name, Region: stack.Region(), Version: versionOf(debug.ReadBuildInfo()), Began: time.Now().UTC().Truncate(time.Second)}
 	warnings, err := stack.Run(cmd.Context(), all, func(f check.Finding) {
 		report.Add(f)
@@ -138,6 +139,7 @@ func (t *target) check(cmd *cobra.Command, stack *check.Stack, all []check.Check
 	if err != nil {
 		return err
 	}
+
 	if t.json {
 		err = show.JSON(t.Out, report)
 	} else {
@@ -147,6 +149,7 @@ func (t *target) check(cmd *cobra.Command, stack *check.Stack, all []check.Check
 	if err != nil {
 		return err
 	}
+
 	return checkError(report)
 }
 

@@ -23,6 +23,7 @@ func (t *target) checkCanary(cmd *cobra.Command, args []string, yes bool) error 
 	if cmd.Flag("stack").Changed || cmd.Flag("table").Changed {
 		return errors.New("--stack and --table do not apply: --canary tests the installation")
 	}
+
 	ctx := cmd.Context()
 	cfg, err := t.access(ctx).Config(ctx)
 	if err != nil {
@@ -32,24 +33,29 @@ func (t *target) checkCanary(cmd *cobra.Command, args []string, yes bool) error 
 	if err != nil {
 		return err
 	}
+
 	// AWS has no single endpoint for all services.
 	c, err := canary.Prepare(ctx, canary.Config{AWS: cfg, Stacks: account, Log: t.Err, Emulated: cfg.BaseEndpoint != nil})
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintln(t.Err, c)
 	if err := t.confirm(ctx, "This creates temporary resources in "+account.String(), yes); err != nil {
 		return err
 	}
+
 	report := check.Report{Stack: c.Stack(), Region: cfg.Region, Version: versionOf(debug.ReadBuildInfo()), Began: time.Now().UTC().Truncate(time.Second)}
 	if err := c.Run(ctx, func(f check.Finding) { report.Add(f); t.printCanaryFinding(f) }); err != nil {
 		return err
 	}
+
 	if !t.json {
 		fmt.Fprintf(t.Out, "\n%d passed, %d failed, %d not tried.\n", report.Held, report.Broken, report.NotTried)
 	} else if err := show.JSON(t.Out, report); err != nil {
 		return err
 	}
+
 	return checkError(report)
 }
 

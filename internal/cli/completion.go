@@ -45,6 +45,7 @@ bash-completion package.`,
 			}
 		},
 	}
+
 	cmd.Flags().BoolVar(&bare, "no-descriptions", false, "omit descriptions from the completions")
 	return cmd
 }

@@ -137,9 +137,11 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 	if !ok || name == "" {
 		return fmt.Errorf("%q is not a flag: each line must contain one flag, such as --schema tables.json", line)
 	}
+
 	if name == "profile" {
 		return errors.New("--profile is allowed only on the command line, because it gives functions access to a real account")
 	}
+
 	flag := cmd.Flags().Lookup(name)
 	if flag == nil {
 		for _, other := range cmd.Root().Commands() {
@@ -149,15 +151,18 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 		}
 		return fmt.Errorf("unknown flag --%s: see `solotick up --help`", name)
 	}
+
 	if end < 0 {
 		if value = flag.NoOptDefVal; value == "" {
 			return fmt.Errorf("--%s has no value: put the value on the same line, as in --schema tables.json", name)
 		}
 	}
+
 	if _, repeated := flag.Value.(pflag.SliceValue); repeated {
 		lists[flag] = append(lists[flag], value)
 		return nil
 	}
+
 	if flag.Changed {
 		return nil
 	}

@@ -75,15 +75,18 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 			return result
 		})
 	}
+
 	if merge {
 		entries = timeline.MergeContinuations(timeline.Entries(cmd.Context(), client, name, history.Query{From: q.From, To: q.To}), q.Limit)
 		if s, err := client.Look(cmd.Context(), name); err == nil && health.LongTickUnfinished(s) { // The summary is optional, so ignore a failed read.
 			t.screen().Println(fmt.Sprintf("Tick %s is unfinished: %s.", show.Moment(s.Chain.Tick, zone), show.Chain(s, client.Now())))
 		}
 	}
+
 	if n, err := timeline.Print(t.screen(), entries, zone); n > 0 || err != nil {
 		return err
 	}
+
 	text := "No history for " + name
 	if !q.From.IsZero() {
 		text += " from " + show.Moment(q.From, zone)

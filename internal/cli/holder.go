@@ -34,6 +34,7 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(contr
 	if err != nil {
 		return err
 	}
+
 	var state control.State
 	states := map[string]control.State{}
 	for _, j := range jobs {
@@ -48,6 +49,7 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(contr
 			states[j.Spec.Name] = lock
 		}
 	}
+
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j catalog.Job) bool { return !states[j.Spec.Name].Exists })
 	if len(jobs) == 0 {
 		similar := client.Suggest.For(cmd.Context(), state)
@@ -57,6 +59,7 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(contr
 		}
 		return t.unchanged(cmd, change.Changed{Job: args[0], Text: text, Near: similar})
 	}
+
 	return t.change(jobs, func(j catalog.Job) (change.Changed, error) {
 		state := states[j.Spec.Name]
 		return apply(client, j, state, show.In(operator.Zone(j)).Holder(state))

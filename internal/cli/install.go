@@ -81,18 +81,22 @@ func (t *target) install(cmd *cobra.Command, o install.Options, yes bool) error 
 	if err != nil {
 		return err
 	}
+
 	plan, err := account.Plan(ctx, o)
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintln(t.Err, plan)
 	if err := t.confirm(ctx, "This changes "+account.String(), yes); err != nil {
 		return err
 	}
+
 	code, err := install.LoadCode(ctx, checkout(), o.Version, t.Err)
 	if err != nil {
 		return err
 	}
+
 	result, err := account.Apply(ctx, plan, code)
 	switch {
 	case errors.Is(err, install.ErrPolicy), errors.Is(err, install.ErrKey), errors.Is(err, install.ErrTopic):

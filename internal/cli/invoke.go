@@ -52,6 +52,7 @@ type invokeFlags struct {
 func newInvoke(t *target) *cobra.Command {
 	var f invokeFlags
 	r := &repository{Console: t.Console}
+
 	cmd := &cobra.Command{
 		Use:     "invoke JOB|PACKAGE [EVENT]",
 		Short:   "run a job's function once",
@@ -67,10 +68,12 @@ func newInvoke(t *target) *cobra.Command {
 			if len(args) == 0 {
 				return r.missingJob(cmd)
 			}
+
 			event := ""
 			if len(args) > 1 {
 				event = args[1]
 			}
+
 			if err := t.checkDates(cmd, &f.dates, args); err != nil {
 				return err
 			}
@@ -80,18 +83,21 @@ func newInvoke(t *target) *cobra.Command {
 			if err := r.checkCrash(cmd, f.crash); err != nil {
 				return err
 			}
+
 			if cmd.Flags().Changed("stack") {
 				return t.invokeDeployed(cmd, args[0], event)
 			}
 			return t.invokeLocal(cmd, r, args[0], event, f)
 		},
 	}
+
 	r.bind(cmd)
 	durationFlag(cmd.Flags(), &f.timeout, "timeout", 0, "override the job's timeout with this `duration`")
 	timeFlag(cmd.Flags(), &f.dates.From, "from", "run every tick, starting at this `time`")
 	timeFlag(cmd.Flags(), &f.dates.To, "to", "with --from, run ticks up to and including this `time` (default: today)")
 	cmd.Flags().BoolVar(&f.crash, "crash", false, "test crash recovery")
 	cmd.Flags().BoolVar(&f.yes, "yes", false, "with --crash, skip confirmation")
+
 	return cmd
 }
 
@@ -103,6 +109,7 @@ func (t *target) invokeLocal(cmd *cobra.Command, r *repository, name, event stri
 	if err := errors.Join(checkPlatform(runtime.GOOS, os.Args), r.check(cmd)); err != nil {
 		return err
 	}
+
 	hasTimeout := f.timeout != 0 || cmd.Flags().Changed("timeout")
 	outOfRange := f.timeout < job.MinTimeout || f.timeout > job.LongestTimeout
 	if hasTimeout && outOfRange {
@@ -111,6 +118,7 @@ func (t *target) invokeLocal(cmd *cobra.Command, r *repository, name, event stri
 	if r.project.Debug && !playground.CanDebug {
 		return errors.New("invoke --debug requires Linux: run `solotick up --debug` and attach to one of its processes instead")
 	}
+
 	if isPackage(name) {
 		r.project.Packages = []string{name}
 	} else {
@@ -121,16 +129,19 @@ func (t *target) invokeLocal(cmd *cobra.Command, r *repository, name, event stri
 	if err != nil {
 		return err
 	}
+
 	if slices.ContainsFunc(o.Functions, func(other project.Function) bool { return other.Name() != o.Functions[0].Name() }) {
 		return errors.Join(fmt.Errorf("%s has %d jobs: name one of them", name, len(o.Functions)), o.Close())
 	}
 	if r := o.Functions[0].Runtime; r != nil && o.Debug {
 		return errors.Join(fmt.Errorf("--debug supports only Go, but this job uses %s: use that language's debugger", r.Language), o.Close())
 	}
+
 	o.AwaitDebugger = o.Debug
 	o.Functions[0].Spec.Timeout = cmp.Or(f.timeout, o.Functions[0].Spec.Timeout)
 	o.Out = t.Err
 	options := invoke.Options{Options: o, Event: event, Log: t.Err, Response: t.Out}
+
 	confirm := func(question string) error { return t.confirmCrashes(cmd.Context(), question, f.yes) }
 	ok, err := invoke.EachSchedule(options, func(options invoke.Options) (bool, error) {
 		switch {

@@ -50,6 +50,7 @@ func newNew(c Console) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if module := modulePath(root); module == version.Module || strings.HasPrefix(module, version.Module+"/") {
 				return fmt.Errorf("%s is in solotick's own source tree: create the project elsewhere, for example with cd ~ && %s", here, shell.Line("solotick", "new", args[0]))
 			}
@@ -59,6 +60,7 @@ func newNew(c Console) *cobra.Command {
 			if root != here {
 				return fmt.Errorf("this directory is inside the Go module at %s: to add a job, run %s first; to create a project, change to a directory outside the module", root, shell.Line("cd", root))
 			}
+
 			source := starter.Source{Release: version.Own(version.Module)}
 			if source.Release == "" {
 				source.Checkout = checkout()
@@ -67,6 +69,7 @@ func newNew(c Console) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			if created.Dir != "" && created.Requires {
 				tidy := exec.CommandContext(cmd.Context(), "go", "mod", "tidy")
 				tidy.Dir, tidy.Stderr = created.Dir, c.Err // shows download progress
@@ -74,6 +77,7 @@ func newNew(c Console) *cobra.Command {
 					return fmt.Errorf("created %s, but could not download its dependencies (%w): to retry, run cd %s && go mod tidy", created.Dir, err, created.Dir)
 				}
 			}
+
 			c.printCreated(created, source)
 			return nil
 		},

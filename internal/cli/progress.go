@@ -108,6 +108,7 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j cat
 	if err != nil {
 		return change.Changed{}, err
 	}
+
 	state, err := client.Look(ctx, j.Spec.Name)
 	if err != nil {
 		return change.Changed{}, err
@@ -115,6 +116,7 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j cat
 	if cmd.Flags().Changed("partition") {
 		tick = state.CursorTick // the job's unfinished tick
 	}
+
 	held := state // the lock whose holder can prevent the edit
 	var releaseFlags []string
 	if f.skip || !operator.SelectsRerun(state, tick) { // a rerun's cursor is on the job's own lock
@@ -124,6 +126,7 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j cat
 		}
 		held, releaseFlags = heldLock(cmd, state)
 	}
+
 	// Skip takes the lock from a partition's dead holder, and SkipItem from that of the selected lock.
 	dead := health.Holder(held, client.Now()) == phase.Dead
 	skipsPartition := f.skip && held.Job != state.Job
@@ -141,10 +144,12 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j cat
 		}
 		return change.Changed{}, fmt.Errorf("the lock of %s is held by %s: %s", held.Job, show.In(operator.Zone(j)).Holder(held), remedy)
 	}
+
 	// Warn if the job has no lock item, except with --start-from, where the job is normally new.
 	if f.oldJob == "" {
 		t.warn(client.Suggest.NoLock(client.Suggest.For(ctx, state)))
 	}
+
 	return t.applyEdit(ctx, client, t.newEdit(ctx, j, state, f), tick, f)
 }
 

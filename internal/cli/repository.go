@@ -118,15 +118,18 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 			return playground.Options{}, err
 		}
 	}
+
 	self, err := os.Executable()
 	if err != nil {
 		return playground.Options{}, err
 	}
+
 	r.project.Log = r.Err
 	r.project.DotEnv = dotEnv
 	r.project.Flags = flagsFile
 	r.project.Wrapper = self
 	r.detectJobs()
+
 	p, err := project.Load(ctx, r.project)
 	if only := r.project.Only; errors.Is(err, project.ErrNoJob) && only != "" {
 		switch dir := asPackage(only); {
@@ -144,6 +147,7 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 	if err != nil {
 		return playground.Options{}, err
 	}
+
 	o := playground.Options{Project: *p, Profile: account, Debug: r.project.Debug, Network: r.network, With: r.with, Endpoint: r.Getenv("DYNAMODB_ENDPOINT"), Out: r.Out}
 	if root, err := project.Root(); err == nil {
 		o.Tokens, _ = state.DirOf(root) // empty if the user has no cache directory
@@ -151,6 +155,7 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 	if o.Endpoint != "" && len(r.project.Items) > 0 {
 		o.Notes = append(o.Notes, "--items is ignored: the existing tables at DYNAMODB_ENDPOINT are used.")
 	}
+
 	return o, nil
 }
 

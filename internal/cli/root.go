@@ -57,6 +57,7 @@ func newRoot(c Console) *cobra.Command {
 			return unknownCommand(cmd, args[0])
 		},
 	}
+
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	root.SetOut(c.Out)
 	root.SetErr(c.Err)
@@ -66,9 +67,11 @@ func newRoot(c Console) *cobra.Command {
 		}
 		return fmt.Errorf("%w; `%s --help` lists the flags, which start with two dashes", err, cmd.CommandPath())
 	})
+
 	t := &target{Console: c}
 	t.bind(root.PersistentFlags())
 	root.MarkFlagsMutuallyExclusive("stack", "table")
+
 	const inspect, control, local = "inspect", "control", "local"
 	root.AddGroup(&cobra.Group{ID: inspect, Title: "Inspect jobs:"}, &cobra.Group{ID: control, Title: "Control jobs:"}, &cobra.Group{ID: local, Title: "Develop locally:"})
 	grouped := func(group string, commands ...*cobra.Command) {
@@ -77,13 +80,16 @@ func newRoot(c Console) *cobra.Command {
 		}
 		root.AddCommand(commands...)
 	}
+
 	grouped(inspect, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newUI(t), newCheck(t), newScan(t))
 	grouped(control, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t), newProgress(t))
 	grouped(local, newNew(c), newExec(t), newUp(c), newInvoke(t))
+
 	root.AddGroup(&cobra.Group{ID: "setup", Title: "Set up an account:"})
 	grouped("setup", newInstall(t), newUninstall(t))
 	root.AddCommand(newCompletion(c), newVersion(c), newReference(c))
 	root.SetHelpCommand(newHelp())
+
 	return root
 }
 

@@ -20,9 +20,11 @@ func (t *target) runTicks(ctx context.Context, client *operator.Client, j catalo
 	if f.skipped {
 		return t.retrySkipped(ctx, client, request, ticks[0], f)
 	}
+
 	if err := t.confirmTicks(ctx, client, j, ticks, f); err != nil {
 		return err
 	}
+
 	run := func(tick time.Time) (dispatch.Ran, error) { return dispatch.Run(ctx, client, request, tick) }
 	var backfill *dispatch.Backfill
 	if f.force {
@@ -34,6 +36,7 @@ func (t *target) runTicks(ctx context.Context, client *operator.Client, j catalo
 		if backfill.Retries() {
 			return fmt.Errorf("--resume %s belongs to a retry of skipped items: use --skipped instead of --force", show.Quote(f.resume))
 		}
+
 		ticks = backfill.Ticks
 		if f.restart {
 			backfill.FromFirstPage()
@@ -43,32 +46,39 @@ func (t *target) runTicks(ctx context.Context, client *operator.Client, j catalo
 		}
 		run = func(tick time.Time) (dispatch.Ran, error) { return backfill.Run(ctx, tick) }
 	}
+
 	if f.from != "" {
 		if err := dispatch.StartAt(ctx, client, request, ticks[0]); err != nil {
 			return err
 		}
 	}
+
 	if t.Interactive && !t.json {
 		fmt.Fprintln(t.Err, waitNotice(j, f))
 	}
+
 	for i, tick := range ticks {
 		if f.from != "" {
 			t.report(fmt.Sprintf("%d of %d: %s", i+1, len(ticks), show.Moment(tick, operator.Zone(j))))
 		}
+
 		began := client.Now()
 		ran, err := run(tick)
 		if err == nil && ran.Done() {
 			ran.Notices = dispatch.Notices(ctx, client, j, tick, began)
 		}
+
 		err = t.printRun(ctx, client, j, ran, err)
 		if err == nil {
 			continue
 		}
+
 		if backfill != nil {
 			err = withAdvice(err, "to resume, run:\n"+t.resumeCommand(backfill, ticks[i:], f))
 		}
 		return err
 	}
+
 	return nil
 }
 
@@ -92,6 +102,7 @@ func (t *target) resumeOrRestart(ctx context.Context, b *dispatch.Backfill, f ru
 	if b.Unfinished == nil {
 		return nil
 	}
+
 	found := t.screen().Shorten(fmt.Sprintf("%s has an unfinished rerun of tick %s", b.Job.Spec.Name, show.Moment(b.Unfinished.Tick, operator.Zone(b.Job))))
 	restart := f.restart
 	switch {
@@ -108,12 +119,14 @@ func (t *target) resumeOrRestart(ctx context.Context, b *dispatch.Backfill, f ru
 		if err != nil {
 			return err
 		}
+
 		answer = strings.ToLower(answer)
 		if answer != "resume" && answer != "restart" {
 			return &exitError{exitFailed, fmt.Errorf(`invalid answer %s: must be "resume" or "restart"; no changes were made`, show.Quote(answer))}
 		}
 		restart = answer == "restart"
 	}
+
 	if restart {
 		return b.Restart(ctx)
 	}

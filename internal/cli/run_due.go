@@ -24,6 +24,7 @@ func (t *target) runDue(cmd *cobra.Command, args []string, f runFlags) error {
 	if err != nil {
 		return err
 	}
+
 	all, err := dispatch.DueTicks(ctx, client, jobs)
 	if err != nil {
 		return err
@@ -32,12 +33,14 @@ func (t *target) runDue(cmd *cobra.Command, args []string, f runFlags) error {
 	if err != nil {
 		return err
 	}
+
 	if len(chosen) == 0 {
 		t.report("Nothing to run.")
 	}
 	if delay := dispatch.Delay(chosen); delay > 0 {
 		t.report("Lambda may still retry some of these ticks. They run in " + show.Span(delay.Round(time.Second)) + " at the latest, unless Lambda runs them first.")
 	}
+
 	var failed, abandoned int
 	request := dispatch.RunRequest{By: t.operatorName(), Reason: cmp.Or(f.reason, "--due"), FormatCommand: t.commandLine}
 	left := dispatch.RunDue(ctx, client, request, chosen, func(j catalog.Job, ran dispatch.Ran, err error) {
@@ -51,20 +54,24 @@ func (t *target) runDue(cmd *cobra.Command, args []string, f runFlags) error {
 		case !ran.Accepted():
 			failed++
 		}
+
 		t.warn(ran.Warning)
 		t.report(ran.Text(operator.Zone(j)))
 		if t.json {
 			_ = show.JSONLine(t.Out, ran) // The run function reports write errors.
 		}
 	})
+
 	t.printNotRun(left)
 	if ctx.Err() != nil {
 		return &exitError{exitInterrupt, fmt.Errorf("interrupted; %s may still be running. To run the rest, repeat the command", show.Jobs(abandoned))}
 	}
+
 	if len(all) > 0 {
 		notRun := len(all) - len(chosen) + len(left)
 		t.report(fmt.Sprintf("%s: %d completed or continuing, %d failed, %d not run.", show.Jobs(len(all)), len(all)-failed-notRun, failed, notRun))
 	}
+
 	if failed > 0 {
 		return &exitError{code: exitFailed}
 	}

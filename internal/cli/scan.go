@@ -116,6 +116,7 @@ func printScan(s show.Screen, all []check.Scanned) {
 			}
 			rows = append(rows, []show.Cell{{Text: f.Function}, {Text: f.State, Highlight: f.State == check.Broken}, {Text: cmp.Or(string(t.Guarantee), "-")}, {Text: t.Schedule}, {Text: t.Name}})
 		}
+
 		if f.AlertAfterMS > 0 {
 			notes = append(notes, f.Function+": "+overdue.AlertAfterVariable+" is "+show.Span(time.Duration(f.AlertAfterMS)*time.Millisecond))
 		}
@@ -126,7 +127,9 @@ func printScan(s show.Screen, all []check.Scanned) {
 			notes = append(notes, f.Function+": "+p.Text)
 		}
 	}
+
 	s.Table([]string{"FUNCTION", "STATE", "GUARANTEE", "SCHEDULE", "TRIGGER"}, rows)
+
 	if slices.ContainsFunc(all, func(f check.Scanned) bool { return f.State == "ready" }) {
 		notes = append(notes, "To turn a ready function into a job, add the settings that `solotick install` prints.")
 	}
@@ -136,6 +139,7 @@ func printScan(s show.Screen, all []check.Scanned) {
 	for _, note := range notes {
 		s.Println(note)
 	}
+
 	for _, f := range all {
 		if f.Inputs != "" {
 			s.Println("To make " + f.Function + " acquire the lock when a schedule sends a constant input, set SOLOTICK_INPUTS to:")

@@ -27,6 +27,7 @@ reuses it.`,
 			if err != nil {
 				return err
 			}
+
 			err = account.Uninstall(ctx, func(what string) error { return t.confirm(ctx, what, yes) })
 			if errors.Is(err, install.ErrNotInstalled) {
 				return &exitError{exitFailed, fmt.Errorf("%w: check --region and --profile", err)}
@@ -34,6 +35,7 @@ reuses it.`,
 			if err != nil {
 				return err
 			}
+
 			if t.json {
 				return show.JSON(t.Out, map[string]bool{"installed": false})
 			}
@@ -41,6 +43,7 @@ reuses it.`,
 			return nil
 		},
 	}
+
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
 }

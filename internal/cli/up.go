@@ -44,6 +44,7 @@ func newUp(c Console) *cobra.Command {
 	var fresh bool
 	r := &repository{Console: c}
 	demo := scenario.Options{Endpoint: c.Getenv("DYNAMODB_ENDPOINT"), Out: c.Out}
+
 	cmd := &cobra.Command{
 		Use:     "up [PACKAGE...] [-- COMMAND [ARGUMENT...]]",
 		Short:   "run a repository's jobs locally",
@@ -57,9 +58,11 @@ func newUp(c Console) *cobra.Command {
 					return err
 				}
 			}
+
 			if err := checkPlatform(runtime.GOOS, os.Args); err != nil {
 				return err
 			}
+
 			if runScenario {
 				if err := noArgs(cmd, append(packages, command...)); err != nil {
 					return err
@@ -67,16 +70,19 @@ func newUp(c Console) *cobra.Command {
 				if err := checkScenarioFlags(cmd); err != nil {
 					return err
 				}
+
 				demo.Functions = cmp.Or(r.project.PrebuiltDir, prebuiltDir)
 				demo.Listen = cmp.Or(listen, "127.0.0.1:0")
 				ok, err := scenario.Run(cmd.Context(), demo)
 				return localRunError(cmd.Context(), ok, err)
 			}
+
 			for _, name := range []string{"without-fencing", "keep-logs", "trace"} {
 				if cmd.Flags().Changed(name) {
 					return fmt.Errorf("--%s requires --scenario", name)
 				}
 			}
+
 			for _, p := range packages {
 				r.project.Packages = append(r.project.Packages, asPackage(p))
 			}
@@ -89,10 +95,12 @@ func newUp(c Console) *cobra.Command {
 			if r.profile != "" && speed != 1 {
 				return errors.New("--speed and --profile cannot be used together: faster schedules would send more requests to a real account")
 			}
+
 			o, err := r.load(cmd.Context())
 			if err != nil {
 				return err
 			}
+
 			o.Speed = speed
 			o.Listen = listen
 			o.Off = off
@@ -100,18 +108,21 @@ func newUp(c Console) *cobra.Command {
 			if err != nil {
 				return errors.Join(err, o.Close())
 			}
+
 			switch {
 			case cmd.Flag("json").Value.String() == "true":
 				o.Format, o.WithOut = playground.JSON, c.Err
 			case c.Width == 0: // Without a terminal, use machine-readable output.
 				o.Format, o.WithOut = playground.Lines, c.Err
 			}
+
 			persistTables(&o, fresh)
 			if len(command) > 0 {
 				o.State = "" // The command always starts with fresh tables.
 				o.Command = playground.Command{Args: command, In: c.In, Out: c.Child, Err: c.Err}
 				o.Out = c.Err // Reserve standard output for the command.
 			}
+
 			err = playground.Run(cmd.Context(), o)
 			if exit, ok := errors.AsType[*playground.ExitError](err); ok {
 				err = &exitError{code: exit.Code}
@@ -119,6 +130,7 @@ func newUp(c Console) *cobra.Command {
 			return errors.Join(err, o.Close())
 		},
 	}
+
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.Float64Var(&speed, "speed", 1, "run schedules faster by this `factor`, up to 600")
@@ -126,11 +138,13 @@ func newUp(c Console) *cobra.Command {
 	flags.StringSliceVar(&off, "off", nil, "disable the schedules of these `jobs`: comma-separated names, or 'all'")
 	r.bind(cmd)
 	flags.BoolVar(&fresh, "fresh", false, "discard the tables saved by the previous session")
+
 	flags.BoolVar(&runScenario, "scenario", false, "run the demo and exit")
 	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "with --scenario, disable fencing to show that verification then fails")
 	flags.BoolVar(&demo.Trace, "trace", false, "with --scenario, print events and request counts")
 	flags.StringVar(&demo.KeepLogs, "keep-logs", "", "with --scenario, save events and requests to this `directory` as JSON Lines")
 	cmd.MarkFlagsMutuallyExclusive("scenario", "speed")
+
 	return cmd
 }
 

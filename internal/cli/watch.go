@@ -23,11 +23,13 @@ tick.`,
 			if every < 100*time.Millisecond {
 				return fmt.Errorf("invalid --every %s: must be at least 100ms", every)
 			}
+
 			ctx := cmd.Context()
 			client, jobs, err := t.jobsWithLost(cmd, args)
 			if err != nil {
 				return err
 			}
+
 			if !t.json {
 				all, _, err := status.Read(ctx, client, jobs)
 				if err != nil {
@@ -35,6 +37,7 @@ tick.`,
 				}
 				status.Print(t.screen(), status.WithCommands(all, t.commandLine))
 			}
+
 			status.Watch(ctx, client, jobs, every, func(c status.Change) {
 				if t.json {
 					_ = show.JSONLine(t.Out, c) // The run function reports write errors.
@@ -45,6 +48,7 @@ tick.`,
 			return nil // Ctrl-C is the normal way to exit.
 		},
 	}
+
 	durationFlag(cmd.Flags(), &every, "every", 2*time.Second, "`duration` between polls")
 	return cmd
 }

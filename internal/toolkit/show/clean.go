@@ -46,6 +46,7 @@ func JSON(w io.Writer, v any) error {
 // nothing is written if the error occurs within the first 64 KiB.
 func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest func(n int) map[string]any) error {
 	out := bufio.NewWriterSize(w, 1<<16) // Flush reports any write error.
+
 	n := 0
 	for element, err := range list {
 		var raw []byte
@@ -55,6 +56,7 @@ func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest fu
 		if err != nil {
 			return err
 		}
+
 		before := ",\n    "
 		n++
 		if n == 1 {
@@ -64,6 +66,7 @@ func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest fu
 			return err
 		}
 	}
+
 	end := "\n  ]"
 	if n == 0 {
 		end = fmt.Sprintf("{\n  %q: []", name)

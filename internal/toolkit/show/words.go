@@ -181,6 +181,7 @@ func (w Wording) Outcome(r singleton.Result) (verb, reason string) {
 		}
 		return action
 	}
+
 	switch r.Outcome {
 	case singleton.Completed:
 		return "was completed", ""

@@ -22,6 +22,7 @@ func (o Options) candidates(text string, m *moment) ([]Time, error) {
 	if m.days != nil {
 		about = m.days[0]
 	}
+
 	var all []Time
 	for i, name := range names {
 		zones, err := o.zones(name, about)
@@ -34,6 +35,7 @@ func (o Options) candidates(text string, m *moment) ([]Time, error) {
 		if here == nil {
 			return nil, o.invalidTime(text, err)
 		}
+
 		if i > 0 { // Several zones must agree, as in 01:00:00 +0000 UTC.
 			here = common(all, here)
 		}
@@ -42,6 +44,7 @@ func (o Options) candidates(text string, m *moment) ([]Time, error) {
 	if len(all) == 0 {
 		return nil, o.invalidTime(text, errors.New("conflicting time zones"))
 	}
+
 	slices.SortFunc(all, func(a, b Time) int { return a.First.Compare(b.First) })
 	return slices.CompactFunc(all, same), nil
 }
@@ -206,6 +209,7 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 	case "local":
 		return []zone{{time.Local, ""}}, nil
 	}
+
 	if found := offsetForm.FindStringSubmatch(strings.ToLower(name)); found != nil {
 		hours, _ := strconv.Atoi(found[2])         // The pattern matches only digits.
 		minutes, _ := strconv.Atoi("0" + found[3]) // Minutes are optional.
@@ -218,6 +222,7 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 		}
 		return []zone{{fixedZone(east), ""}}, nil
 	}
+
 	upper := strings.ToUpper(name)
 	var all []zone
 	for _, l := range []*time.Location{o.Zone, time.Local} {
@@ -233,12 +238,14 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 	if all != nil {
 		return all, nil
 	}
+
 	titleCase := initials.ReplaceAllStringFunc(strings.ToLower(name), strings.ToUpper) // Europe/Berlin for europe/berlin
 	for _, spelling := range []string{name, titleCase} {
 		if l, err := time.LoadLocation(spelling); err == nil {
 			return []zone{{l, ""}}, nil
 		}
 	}
+
 	return nil, fmt.Errorf("unknown word %s: not a time zone or date", show.Quote(name))
 }
 

@@ -70,11 +70,13 @@ func (m *moment) add(word string) error {
 	if value, ok := map[string]time.Duration{"midnight": 0, "noon": 12 * time.Hour}[lower]; ok {
 		return setOnce(&m.clock, value, "time of day")
 	}
+
 	if found := numberForm.FindStringSubmatch(lower); found != nil {
 		n, err := strconv.Atoi(found[1])
 		m.numbers = append(m.numbers, n)
 		return err
 	}
+
 	if found := clockForm.FindStringSubmatch(lower); found != nil {
 		value, err := clock(found)
 		if err != nil {
@@ -85,6 +87,7 @@ func (m *moment) add(word string) error {
 		}
 		return setOnce(&m.clock, value, "time of day")
 	}
+
 	if days, err := dates(lower); days != nil || err != nil {
 		if m.days != nil {
 			return errors.New("more than one date")
@@ -92,6 +95,7 @@ func (m *moment) add(word string) error {
 		m.days = days
 		return err
 	}
+
 	if d, ok := lookupName(lower, time.Sunday, time.Saturday); ok {
 		return setOnce(&m.weekday, d, "weekday")
 	}
@@ -99,6 +103,7 @@ func (m *moment) add(word string) error {
 		m.month = n
 		return nil
 	}
+
 	m.zones = append(m.zones, word)
 	return nil
 }
