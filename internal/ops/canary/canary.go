@@ -90,11 +90,13 @@ func Prepare(ctx context.Context, config Config) (*Canary, error) {
 			o.HTTPClient = client.WithTimeout(invokeTimeout)
 		}
 	})
+
 	var err error
 	c.installed, err = c.Stacks.Installed(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	observer, err := c.functions.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: new(installation.Observer)})
 	if err != nil {
 		return nil, fmt.Errorf("read function %s: %w", installation.Observer, err)
@@ -104,17 +106,21 @@ func Prepare(ctx context.Context, config Config) (*Canary, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := c.requireObserver(ctx); err != nil {
 		return nil, err
 	}
+
 	c.locks, err = lockkit.New(c.db, installation.Name, lockkit.WithHolderLabel("solotick check --canary"), lockkit.WithTTL(ttlAttribute, 24*time.Hour))
 	if err != nil {
 		return nil, err
 	}
+
 	c.leftovers, err = c.records(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	return c, nil
 }
 

@@ -78,6 +78,7 @@ func (r *run) runLongTick(ctx context.Context) error {
 	if err := r.start(ctx, sample.Long); err != nil {
 		return err
 	}
+
 	var checkErr error
 	progressed := time.Now()
 	checked := progressed
@@ -88,6 +89,7 @@ func (r *run) runLongTick(ctx context.Context) error {
 			progressed = time.Now()
 			checked = time.Now()
 		}
+
 		stalled := time.Since(progressed) > stallTimeout
 		switch {
 		case pages == sample.Pages && invocations == sample.Pages:
@@ -104,6 +106,7 @@ func (r *run) runLongTick(ctx context.Context) error {
 			checked = time.Now()
 		}
 	}
+
 	return ctx.Err()
 }
 

@@ -58,6 +58,7 @@ func codeOf(err error) string { return quoteCode(awserr.Code(err)) }
 // finding converts the result of a step, and logs the text that the finding must omit.
 func (c *Canary) finding(s step, seen string, err error) check.Finding {
 	f := check.Finding{Check: s.name, Promise: s.promise, Result: check.NotTried}
+
 	failed, isFailure := errors.AsType[*failure](err)
 	skip, isSkipped := errors.AsType[*skipped](err)
 	switch {
@@ -77,6 +78,7 @@ func (c *Canary) finding(s step, seen string, err error) check.Finding {
 		f.Remedy = skip.remedy
 	default:
 		c.logf("%s: %v", s.name, err)
+
 		request := "a request"
 		if op, ok := errors.AsType[*smithy.OperationError](err); ok {
 			request = "the request " + op.Operation() + " to " + op.Service()
@@ -88,5 +90,6 @@ func (c *Canary) finding(s step, seen string, err error) check.Finding {
 			f.Remedy = "Read the error in the progress output, and run the canary again."
 		}
 	}
+
 	return f
 }

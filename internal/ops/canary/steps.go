@@ -49,6 +49,7 @@ func steps() []step {
 		remedy:  "Read CloudFormation's reason in the progress output. Your credentials must be able to create IAM roles and read the code bucket. If the bucket lacks the code, run `solotick install`.",
 		run:     (*run).deploy,
 	}}
+
 	for _, s := range layerSamples() {
 		all = append(all, step{
 			name:    s.part(),
@@ -57,6 +58,7 @@ func steps() []step {
 			run:     func(r *run, ctx context.Context) (string, error) { return r.checkLayer(ctx, s) },
 		})
 	}
+
 	all = append(all,
 		step{
 			name:    "observer",
@@ -77,6 +79,7 @@ func steps() []step {
 			run:     (*run).checkLoopDetection,
 		},
 	)
+
 	for _, t := range []struct{ part, what, service string }{
 		{part: rulePart, what: "a rule", service: "EventBridge"},
 		{part: schedulePart, what: "a schedule without an input", service: "Scheduler"},
@@ -89,6 +92,7 @@ func steps() []step {
 			run:     func(r *run, ctx context.Context) (string, error) { return r.checkDelivery(ctx, t.part) },
 		})
 	}
+
 	const lockBug = "Do not rely on this installation. Report a bug with the output of --json."
 	return append(all,
 		step{

@@ -23,6 +23,7 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if c.Records == nil {
 		return Changed{}, fmt.Errorf("cannot close %s: %s has no sort key", ticks, c.TableLabel())
 	}
+
 	in, err := c.HealthInput(ctx, e.Job)
 	if err != nil {
 		return Changed{}, err
@@ -36,10 +37,12 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 			return Changed{}, err
 		}
 	}
+
 	r := health.Assess(in).WithUnprovenTicks()
 	if first.Equal(last) {
 		r = c.WithRunsOf(ctx, e.Job, r, first)
 	}
+
 	err = r.CheckClose(first, last)
 	earlier, found := r.Closures.Of(first)
 	alreadyClosed := found && !last.After(earlier.Last)
@@ -50,6 +53,7 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if err != nil {
 		return Changed{}, fmt.Errorf("cannot close %s of %s: %w", ticks, name, err)
 	}
+
 	closure := r.NewClosure(first, last)
 	ticks = e.describeTicks(closure.First, closure.Last)
 	if tick := health.LastRun(r.Lock).Tick; !tick.IsZero() {
@@ -59,11 +63,13 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
+
 	closure.By = e.By
 	closure.Reason = e.Reason
 	if err := c.Records.Close(ctx, name, closure); err != nil {
 		return Changed{}, c.AWS.Explain(err, "dynamodb:UpdateItem", c.TableLabel())
 	}
+
 	return recordClosure(ctx, c, e, closure, effect), nil
 }
 

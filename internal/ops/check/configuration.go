@@ -31,6 +31,7 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *InspectedJob) Findin
 	if j.Found != nil {
 		return s.verifyAdopted(ctx, j.Found)
 	}
+
 	f := j.function
 	err := j.functionErr
 	if isPlayground(err) {
@@ -42,10 +43,12 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *InspectedJob) Findin
 	if err != nil {
 		return readFailed("the function "+j.Function, err, "lambda:GetFunctionConfiguration")
 	}
+
 	env := cmp.Or(f.Environment, &types.EnvironmentResponse{})
 	if env.Error != nil {
 		return notTried("cannot read the function's environment variables, which may require kms:Decrypt: %s", aws.ToString(env.Error.Message))
 	}
+
 	var d differences
 	d.compare("the timeout", j.Spec.Timeout.String(), (time.Duration(aws.ToInt32(f.Timeout)) * time.Second).String())
 	d.compare("SOLOTICK_LOCK_TABLE", s.Manifest.Table.Name, lastPart(env.Variables["SOLOTICK_LOCK_TABLE"]))
@@ -53,6 +56,7 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *InspectedJob) Findin
 	if hasFinishWithin(j) && env.Variables["SOLOTICK_EVENT_BUS"] == "" {
 		d.add("SOLOTICK_EVENT_BUS, which FinishWithin needs", "none")
 	}
+
 	if j.Language != "" {
 		if strings.HasPrefix(string(f.Runtime), "provided") {
 			return d.or(notTried("runtime %s ignores AWS_LAMBDA_EXEC_WRAPPER: the function runs without the lock unless its bootstrap starts /opt/solotick", f.Runtime))
@@ -62,6 +66,7 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *InspectedJob) Findin
 			d.add("a function without DurableConfig", "a durable function")
 		}
 	}
+
 	return d.or(held("the function matches the manifest"))
 }
 

@@ -92,6 +92,7 @@ func checkReplay(ctx context.Context, s *Stack) Finding {
 	if err := s.deleteItem(ctx, permission.Data); err != nil {
 		return unexpected(err, "to delete the test item")
 	}
+
 	client := &lostResponse{Client: s.AWS.DynamoDB}
 	locks, err := s.openTable(client)
 	if err != nil {
@@ -101,6 +102,7 @@ func checkReplay(ctx context.Context, s *Stack) Finding {
 	if err != nil {
 		return unexpected(err, "to acquire a free lock")
 	}
+
 	err = lease.Write(ctx, s.addToItem(1))
 	if released := lease.Release(ctx); err == nil {
 		err = released
@@ -108,6 +110,7 @@ func checkReplay(ctx context.Context, s *Stack) Finding {
 	if err != nil {
 		return unexpected(err, "the retry to succeed")
 	}
+
 	out, err := s.AWS.DynamoDB.GetItem(ctx, &dynamodb.GetItemInput{TableName: aws.String(s.locks.Table()), Key: s.itemKey(permission.Data), ConsistentRead: aws.Bool(true)})
 	if err != nil {
 		return unexpected(err, "to read the test item")
@@ -115,6 +118,7 @@ func checkReplay(ctx context.Context, s *Stack) Finding {
 	if n, err := attribute.Integer(out.Item["n"]); err != nil || n != 1 || client.sent.Load() != 2 {
 		return broken("the write to be applied once", fmt.Sprintf("%s after %d attempts", attribute.Describe(out.Item["n"]), client.sent.Load()))
 	}
+
 	token := rand.Text()
 	if err = s.transact(ctx, token, s.addToItem(1)); err == nil {
 		err = s.transact(ctx, token, s.addToItem(2))
@@ -122,6 +126,7 @@ func checkReplay(ctx context.Context, s *Stack) Finding {
 	if _, rejected := errors.AsType[*types.IdempotentParameterMismatchException](err); !rejected {
 		return unexpected(err, "a reused request token to be rejected")
 	}
+
 	return held("a retried write was applied once, and a reused request token was rejected")
 }
 

@@ -62,10 +62,12 @@ func (s *Stack) tryFilters(ctx context.Context, j *InspectedJob) filterResult {
 	if j.NoMetrics {
 		return filterResult{Finding: notTried(noMetrics)}
 	}
+
 	lines, failed := s.recentLines(ctx, j)
 	if failed != nil {
 		return filterResult{Finding: *failed}
 	}
+
 	var all []logtypes.MetricFilter
 	in := &cloudwatchlogs.DescribeMetricFiltersInput{LogGroupName: &j.Logs}
 	for pages := cloudwatchlogs.NewDescribeMetricFiltersPaginator(s.AWS.Logs, in); pages.HasMorePages(); {
@@ -75,6 +77,7 @@ func (s *Stack) tryFilters(ctx context.Context, j *InspectedJob) filterResult {
 		}
 		all = append(all, page.MetricFilters...)
 	}
+
 	var d differences
 	by := "CloudWatch Logs"
 	evaluated := true
@@ -84,6 +87,7 @@ func (s *Stack) tryFilters(ctx context.Context, j *InspectedJob) filterResult {
 			d.add("a filter for the metric "+name, "none")
 			continue
 		}
+
 		matched, byService, err := s.match(ctx, pattern, lines)
 		if err != nil {
 			return filterResult{Finding: d.or(requestFailed(err, "logs:TestMetricFilter"))}
@@ -92,6 +96,7 @@ func (s *Stack) tryFilters(ctx context.Context, j *InspectedJob) filterResult {
 			by = "solotick, because this endpoint does not support TestMetricFilter"
 			evaluated = false
 		}
+
 		for i, l := range lines {
 			if want := counts[name](l.Result); want != matched[i] {
 				verb, got := "count", "no match"
@@ -103,6 +108,7 @@ func (s *Stack) tryFilters(ctx context.Context, j *InspectedJob) filterResult {
 			}
 		}
 	}
+
 	correct := held("all %d filters are correct (log lines tested: %d), as evaluated by %s", len(counts), len(lines), by)
 	return filterResult{Finding: d.or(correct), evaluated: evaluated}
 }
@@ -161,6 +167,7 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 	for _, l := range lines {
 		texts = append(texts, l.text)
 	}
+
 	out, err := s.AWS.Logs.TestMetricFilter(ctx, &cloudwatchlogs.TestMetricFilterInput{FilterPattern: &pattern, LogEventMessages: texts})
 	if err == nil {
 		for _, m := range out.Matches {
@@ -178,6 +185,7 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 	if !isUnknownOperation(err) {
 		return nil, false, err
 	}
+
 	f, err := logfilter.Parse(pattern)
 	if err != nil {
 		return nil, false, err
@@ -189,6 +197,7 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 		}
 		matched[i] = f(l)
 	}
+
 	return matched, false, nil
 }
 
@@ -223,6 +232,7 @@ func checkMetric(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 		}
 		return notTried(`runs only if the "filters" check passes`)
 	}
+
 	began := time.Now()
 	in := &cloudwatch.GetMetricDataInput{
 		StartTime: aws.Time(r.line.at.Truncate(time.Minute)), EndTime: aws.Time(began.Add(metricTimeout + time.Minute)),
@@ -233,6 +243,7 @@ func checkMetric(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 			}},
 		}}},
 	}
+
 	for time.Since(began) < metricTimeout {
 		out, err := s.AWS.Metrics.GetMetricData(ctx, in)
 		if err != nil {
@@ -247,6 +258,7 @@ func checkMetric(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 			return notTried("interrupted")
 		}
 	}
+
 	return broken(fmt.Sprintf("the Runs metric to count the run with outcome %s within %s", r.line.Outcome, metricTimeout), "no data")
 }
 
@@ -260,6 +272,7 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 			return notTried(noFilters)
 		}
 	}
+
 	all, err := s.alarms(ctx)
 	if err != nil {
 		return requestFailed(err, "cloudwatch:DescribeAlarms")
@@ -267,6 +280,7 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	if len(all) == 0 {
 		return notTried("the stack has no alarms: add cdk.NewMonitoring")
 	}
+
 	var withoutData, off, firing []string
 	for _, a := range all {
 		name := aws.ToString(a.AlarmName)
@@ -280,6 +294,7 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 			withoutData = append(withoutData, name)
 		}
 	}
+
 	var d differences
 	if len(withoutData) > 0 {
 		d.add("every alarm to have data an hour after its warm-up", "no data for "+strings.Join(withoutData, " and "))
@@ -287,6 +302,7 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	if len(off) > 0 {
 		d.add("every alarm to have an action (set MonitoringProps.Topic or the AlarmTopic parameter)", "no enabled action for "+strings.Join(off, " and "))
 	}
+
 	verified := "has an action"
 	if s.AllowSilentAlarms {
 		verified = "is evaluated"

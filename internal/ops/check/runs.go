@@ -64,6 +64,7 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 	if s.locks == nil {
 		return noRun(requestFailed(s.err, "reading the lock"))
 	}
+
 	state, err := control.New(s.locks).Look(ctx, j.Spec.Name)
 	if err != nil {
 		return noRun(requestFailed(err, "dynamodb:GetItem"))
@@ -71,10 +72,12 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 	if state.Tick.IsZero() {
 		return noRun(notTried("the job has not completed a tick yet: check again after its first run"))
 	}
+
 	input, err := j.inputFor(state.Tick)
 	if err != nil {
 		return noRun(notTried("cannot build a test event for the last completed tick: %v", err))
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, lambdalimit.OldTimeout)+time.Minute)
 	defer cancel()
 	out, err := invocation.Call(ctx, s.AWS.Lambda, j.Function, input)
@@ -88,6 +91,7 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 	if out.Failed != "" {
 		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", out.Failed, errtext.Mask(out.Report().Message))))
 	}
+
 	var r testRun
 	if err := json.Unmarshal(out.Payload, &r.result); err != nil || r.result.Outcome == "" {
 		return noRun(broken(expected, "a response that is not a run result"))
@@ -95,6 +99,7 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 	if o := r.result.Outcome; o != singleton.Duplicate && o != singleton.Superseded {
 		return noRun(broken("outcome duplicate for a completed tick", string(o)))
 	}
+
 	return r
 }
 
@@ -124,6 +129,7 @@ func (s *Stack) fire(ctx context.Context, j *InspectedJob) testRun {
 	if s.err != nil {
 		return noRun(s.noScratch())
 	}
+
 	invoked := j.invoked()
 	switch {
 	case invoked.failed != nil && invoked.failed.Result == Broken:
@@ -135,10 +141,12 @@ func (s *Stack) fire(ctx context.Context, j *InspectedJob) testRun {
 	case j.Logs == "":
 		return noRun(notTried("the function's log group is unknown"))
 	}
+
 	input, err := j.inputFor(invoked.result.Tick)
 	if err != nil {
 		return noRun(notTried("cannot build a test event for the last completed tick: %v", err))
 	}
+
 	began := time.Now()
 	name := s.scheduleName(j)
 	target := j.target
@@ -153,11 +161,13 @@ func (s *Stack) fire(ctx context.Context, j *InspectedJob) testRun {
 	if err != nil {
 		return noRun(requestFailed(err, "scheduler:CreateSchedule, or iam:PassRole on its role"))
 	}
+
 	for time.Since(began) < logTimeout {
 		lines, err := s.runLines(ctx, j, began.Add(-5*time.Minute)) // allow for clock skew
 		if err != nil {
 			return noRun(requestFailed(err, "logs:FilterLogEvents"))
 		}
+
 		// Accept only lines logged after this check invoked the function directly. An earlier line
 		// could come from an operator's manual run of the same tick.
 		direct := slices.IndexFunc(lines, func(l logLine) bool { return l.RequestID == invoked.result.RequestID })
@@ -167,10 +177,12 @@ func (s *Stack) fire(ctx context.Context, j *InspectedJob) testRun {
 				return testRun{line: l}
 			}
 		}
+
 		if !wait.For(ctx, pollInterval) {
 			return noRun(notTried("interrupted"))
 		}
 	}
+
 	return noRun(broken("the test schedule to produce a logged run within "+logTimeout.String(), noLogLine+", and that the schedule's role can invoke the function"))
 }
 

@@ -124,8 +124,10 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 	case strings.HasPrefix(region, "us-gov-"):
 		partition = "aws-us-gov"
 	}
+
 	services.Logs = newPacedLogs(services.Logs)
 	s := &Stack{Name: name, Manifest: m, AWS: services, account: arn.ARN{Partition: partition, Region: region, AccountID: anyAccount}}
+
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		out, err := services.DynamoDB.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &m.Table.Name})
@@ -134,6 +136,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 			s.table = out.Table
 		}
 	})
+
 	readFunction := func(job manifest.Job) *InspectedJob {
 		j := &InspectedJob{Job: catalog.FromManifest(job)}
 		reading.Go(func() {
@@ -146,6 +149,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 		})
 		return j
 	}
+
 	observers := map[string]*InspectedJob{}
 	for _, job := range m.Jobs {
 		if job.Observer != "" && observers[job.Observer] == nil {
@@ -154,6 +158,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 		j := readFunction(job)
 		j.observer = observers[job.Observer]
 		s.Jobs = append(s.Jobs, j)
+
 		if job.Schedule == "" {
 			j.scheduleErr = errNoSchedule
 			continue
@@ -165,10 +170,12 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 			}
 		})
 	}
+
 	reading.Wait()
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	if s.table != nil {
 		of, err := arn.Parse(aws.ToString(s.table.TableArn))
 		if err != nil {
@@ -176,6 +183,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 		}
 		s.account = of
 	}
+
 	return s, nil
 }
 
@@ -218,6 +226,7 @@ func (s *Stack) Needs() permission.Policy {
 		}
 		return "arn:" + s.account.Partition + ":iam::" + s.account.AccountID + ":role/*"
 	}
+
 	p := permission.Parts{
 		Parameters: s.arn("ssm", "parameter"+manifest.Path(s.Name)), Table: s.tableARN(),
 		Scratch: s.arn("dynamodb", "table/"+permission.Scratch(s.Name)), Schedules: s.arn("scheduler", "schedule/default/"+permission.Prefix+"*"),
@@ -225,6 +234,7 @@ func (s *Stack) Needs() permission.Policy {
 	if s.installation {
 		return s.installationNeeds(p)
 	}
+
 	for _, j := range s.Jobs {
 		of := permission.Job{
 			Name: j.Spec.Name, Function: s.arn("lambda", "function:"+j.Function), Role: orAny(j.role),
@@ -246,6 +256,7 @@ func (s *Stack) Needs() permission.Policy {
 		}
 		p.Jobs = append(p.Jobs, of)
 	}
+
 	return permission.For(p)
 }
 
@@ -263,6 +274,7 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 			err = errors.New("the check lost its lease, so the results may be wrong: run it again")
 		}
 	}()
+
 	var findings []chan Finding
 	start := func(c Check, job string, try func() Finding) {
 		found := make(chan Finding, 1)
@@ -278,11 +290,13 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 			found <- f
 		}()
 	}
+
 	for _, j := range s.Jobs {
 		j.invoked = once(func() testRun { return s.invoke(ctx, j) })
 		j.scheduled = once(func() testRun { return s.fire(ctx, j) })
 		j.filters = once(func() filterResult { return s.tryFilters(ctx, j) })
 	}
+
 	for _, c := range checks {
 		if c.Stack != nil {
 			start(c, "", func() Finding { return c.Stack(ctx, s) })
@@ -294,12 +308,14 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 			}
 		}
 	}
+
 	for _, found := range findings {
 		f := <-found
 		if ctx.Err() == nil { // an interrupted check has no valid result
 			report(f)
 		}
 	}
+
 	return nil, ctx.Err()
 }
 

@@ -68,6 +68,7 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 	client := sqs.NewFromConfig(c.Config)
 	reading, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
+
 	var mu sync.Mutex
 	receipts := map[string]*string{} // keyed by message ID, because SQS can deliver duplicates
 	receive := func() (found bool, err error) {
@@ -79,6 +80,7 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 		if err != nil {
 			return false, err
 		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		for _, m := range out.Messages {
@@ -91,6 +93,7 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 		more = more || len(receipts) >= maxLetters
 		return found && !more, nil
 	}
+
 	found, err := receive()
 	if err == nil && found {
 		errs := wait.Each(make([]struct{}, readers), readers, func(int, struct{}) error {
@@ -102,6 +105,7 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 		})
 		err = cmp.Or(errs...)
 	}
+
 	restoreVisibility(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
 	timedOut := err != nil && reading.Err() != nil && ctx.Err() == nil
 	if timedOut && len(receipts) > 0 {

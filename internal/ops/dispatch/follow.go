@@ -35,6 +35,7 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 	if wasCompleted || isFinal {
 		return ran, nil
 	}
+
 	j := r.Job
 	reported := ""
 	known := failedRuns(before)
@@ -44,6 +45,7 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 		if err != nil {
 			return ran, err
 		}
+
 		if crashed {
 			if s.Token == before.Token { // the function did not acquire the lock, so it may never start
 				return ran, nil
@@ -56,11 +58,13 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 			crashed = false // report it only once
 			ran.Error = ""
 		}
+
 		completed := !s.Tick.Before(ran.Tick)
 		failedSince := slices.ContainsFunc(failedRuns(s), isNew)
 		if completed || !worthWaiting(s, c.Now()) || failedSince {
 			return conclude(ctx, c, r, s, ran), nil
 		}
+
 		died := ""
 		if health.Holder(s, c.Now()) == phase.Dead {
 			died = "; the run seems to have died, and the observer will retry it"
@@ -69,6 +73,7 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 			reported = progress
 			r.Report(fmt.Sprintf("Tick %s: %s", show.Moment(s.Chain.Tick, operator.Zone(j)), show.Chain(s, c.Now())+died))
 		}
+
 		if !wait.For(ctx, delay) {
 			return ran, ctx.Err()
 		}

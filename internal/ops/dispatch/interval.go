@@ -39,6 +39,7 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 	if tick.Equal(b.manual) { // its interval starts where that of the next due time does
 		due = b.Ticks[slices.IndexFunc(b.Ticks, tick.Before)]
 	}
+
 	since := b.client.PreviousTick(b.Job, due)
 	delivered := tick
 	if a := b.Job.Found; a != nil {
@@ -48,10 +49,12 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 	if b.isRange {
 		return since
 	}
+
 	endsAtTick := func(end time.Time) bool { return end.Equal(tick) || end.Equal(delivered) }
 	if g := s.Gap; g != nil && endsAtTick(g.To) && !g.From.IsZero() {
 		return g.From
 	}
+
 	ignoredError := false
 	for _, e := range ListedFor(ctx, b.client, b.Job, []time.Time{tick}).Entries {
 		if e.Kind == health.KindGap && endsAtTick(e.Last) {
@@ -59,12 +62,14 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 		}
 		ignoredError = ignoredError || e.Kind == health.KindIgnoredError
 	}
+
 	start := b.startOfLoss(ctx, delivered, ignoredError)
 	// The original interval is longer after missed ticks, and can be shorter under an earlier schedule.
 	differs := start.Before(since) || start.Sub(since) >= time.Minute
 	if !start.IsZero() && differs {
 		return b.originalStart(start, ignoredError)
 	}
+
 	return since
 }
 

@@ -82,10 +82,12 @@ func dueTick(ctx context.Context, c *operator.Client, j catalog.Job) (DueTick, e
 		return DueTick{}, err
 	}
 	j = j.WithLockError(err)
+
 	due, _ := c.DueTimes(ctx, j, lock) // an invalid schedule has no known tick
 	if due.Unknown != nil {
 		return DueTick{}, due.Unknown
 	}
+
 	now := c.Now()
 	r, watched := c.AssessAlone(ctx, j, lock, &due, now)
 	tick := due.At(time.Time{}, now).Tick
@@ -93,11 +95,13 @@ func dueTick(ctx context.Context, c *operator.Client, j catalog.Job) (DueTick, e
 	if _, rate := due.Schedule.Every(); rate && j.HasRule() && !tick.IsZero() {
 		first = tick.Add(-withinMinute)
 	}
+
 	completed := !tick.IsZero() && !r.Done.Before(first)
 	unscheduled := j.Spec.Schedule == "" && j.Spec.After == ""
 	if tick.After(now) || completed || unscheduled {
 		return DueTick{}, nil
 	}
+
 	d := DueTick{Job: j.Spec.Name, Tick: tick, job: j}
 	d.Reason, d.Text = unsuited(j, r, tick)
 	if d.Reason == "" {
@@ -112,6 +116,7 @@ func dueTick(ctx context.Context, c *operator.Client, j catalog.Job) (DueTick, e
 	if d.Reason != "" {
 		return d, nil
 	}
+
 	return d.verified(ctx, c, lock, first)
 }
 
@@ -283,8 +288,10 @@ func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTi
 	var mu sync.Mutex
 	began := time.Now()
 	ticks = slices.SortedStableFunc(slices.Values(ticks), func(a, b DueTick) int { return cmp.Compare(max(a.delay, 0), max(b.delay, 0)) })
+
 	left := wait.Each(ticks, ConcurrentRuns, func(_ int, confirmed DueTick) DueTick {
 		wait.For(ctx, confirmed.delay-time.Since(began))
+
 		d, err := dueTick(ctx, c, confirmed.job)
 		if d.offered && confirmed.offered {
 			d.Reason = ""
@@ -300,16 +307,19 @@ func RunDue(ctx context.Context, c *operator.Client, r RunRequest, ticks []DueTi
 		case err == nil && !stillDue:
 			return d
 		}
+
 		request := r
 		request.Job = confirmed.job
 		var ran Ran
 		if err == nil {
 			ran, err = invoke(ctx, c, request, d.event, nil)
 		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		onRun(confirmed.job, ran, err)
 		return DueTick{}
 	})
+
 	return slices.DeleteFunc(left, func(d DueTick) bool { return d.Job == "" })
 }

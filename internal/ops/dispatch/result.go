@@ -97,10 +97,12 @@ func (r Ran) Text(zone *time.Location) string {
 			res.Outcome = singleton.Failed
 		}
 	}
+
 	name := cmp.Or(r.Job, res.Job)
 	if !res.Tick.IsZero() {
 		name += " tick " + words.Tick(res.Tick)
 	}
+
 	verb, because := words.Outcome(*res)
 	verb = cmp.Or(r.note, verb)
 	if cause, dropped := strings.CutPrefix(res.Error, trigger.NotRun); dropped {
@@ -108,6 +110,7 @@ func (r Ran) Text(zone *time.Location) string {
 		because = cause
 		res = &singleton.Result{Outcome: res.Outcome} // the error would repeat the cause
 	}
+
 	text := name + " " + verb
 	if because != "" {
 		text += " because " + because
@@ -119,6 +122,7 @@ func (r Ran) Text(zone *time.Location) string {
 		text += ": " + errtext.Plain(res.Error)
 	}
 	text += "."
+
 	if len(r.skipped) > 0 {
 		text += " It " + show.Skipped(r.skipped) + "."
 	}
@@ -128,6 +132,7 @@ func (r Ran) Text(zone *time.Location) string {
 	if res.Outcome == singleton.Paused {
 		text += " Resume the job first."
 	}
+
 	return text
 }
 
@@ -138,6 +143,7 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 	if out.Failed != "" && ran.Outcome == invocation.NoOutcome {
 		ran = ran.withException(out.Response)
 	}
+
 	last := cmp.Or(after.Prev, &control.Record{})
 	recorded := out.RequestID != "" && last.RequestID == out.RequestID && !last.Ended.IsZero() && !after.Held()
 	switch {
@@ -147,6 +153,7 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 	case out.Failed != "", ran.Result != nil && ran.Result.Job == lock:
 		return ran
 	}
+
 	ran = Ran{Outcome: string(singleton.Completed)}
 	for _, item := range after.Skipped { // the handler's response does not list them
 		if item.Tick.Equal(tick) {
@@ -162,6 +169,7 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 			WorkedMS: last.Ended.Sub(last.Started).Milliseconds(), RequestID: out.RequestID,
 		}
 	}
+
 	return ran
 }
 

@@ -97,6 +97,7 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 	if err != nil {
 		return Ran{}, err
 	}
+
 	tick.Time = cmp.Or(c.TickToRun(ctx, j, before, tick.Time), c.Now())
 	input, err := a.Payload(tick)
 	if err != nil {
@@ -108,6 +109,7 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 	if a.Tickless() {
 		tick = events.Tick{Source: events.KindManual}
 	}
+
 	out, err := runManually(ctx, c, j, tick, r.By, r.Reason, func() (Invocation, error) {
 		out, err := send(ctx, c, j, input)
 		if err == nil && tick.Force && trigger.ForceIgnored(j.Spec.Name, out.Payload) {
@@ -117,6 +119,7 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 			onOld()
 			out, err = send(ctx, c, j, trigger.ForceInFields(input))
 		}
+
 		if err == nil {
 			// Ignore a read error, because the lock state only adds detail to the result.
 			after, _ := c.Look(ctx, j.Spec.Name)
@@ -128,5 +131,6 @@ func invokeAdopted(ctx context.Context, c *operator.Client, r RunRequest, tick e
 		}
 		return out, err
 	})
+
 	return out.result().withRequest(j, tick.Time, out), err
 }

@@ -56,6 +56,7 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 	if err := a.upload(ctx, p.settings[installation.CodeBucket], code); err != nil {
 		return Result{}, err
 	}
+
 	if p.probes() {
 		if err := a.verify(ctx, p, code); err != nil {
 			return Result{}, err
@@ -64,6 +65,7 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 	if p.options.VerifyOnly {
 		return Result{Verified: p.verifies()}, nil
 	}
+
 	s, err := a.describe(ctx, installation.Name)
 	if err != nil {
 		return Result{}, err
@@ -72,12 +74,14 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 	if changed {
 		return Result{}, errChanged
 	}
+
 	if s.rolledBack() {
 		if err := a.deleteStack(ctx, s.name); err != nil {
 			return Result{}, err
 		}
 		s = stack{name: s.name}
 	}
+
 	template := code.render(sharedTemplate)
 	if s, err = a.grantKey(ctx, s, template, p.settings); err != nil {
 		return Result{}, err
@@ -90,6 +94,7 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 			return Result{}, err
 		}
 	}
+
 	r := Result{
 		Layer: s.outputs[installation.LayerOutput], Policy: s.outputs[installation.PolicyOutput], Topic: s.outputs[installation.TopicOutput],
 		Dashboard: dashboardURL(a.caller.Partition, a.region, s.outputs[installation.DashboardOutput]),

@@ -113,6 +113,7 @@ func (c *Code) build(ctx context.Context, source string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	script := filepath.Join(dir, "solotick")
 	observer := filepath.Join(dir, "bootstrap")
 	amd64 := script + "-x86_64"
@@ -129,6 +130,7 @@ func (c *Code) build(ctx context.Context, source string) error {
 			return fmt.Errorf("build %s: %w\n%s", b.pkg, cmp.Or(ctx.Err(), err), out)
 		}
 	}
+
 	if err := os.WriteFile(script, []byte(launcher), 0o600); err != nil {
 		return err
 	}
@@ -171,6 +173,7 @@ func (c *Code) Write(dir string, settings map[string]string) (commands []string,
 	if err := os.MkdirAll(filepath.Join(dir, keyPrefix), 0o755); err != nil {
 		return nil, err
 	}
+
 	files := c.objects()
 	files[template] = []byte(c.render(sharedTemplate))
 	for name, content := range files {
@@ -178,6 +181,7 @@ func (c *Code) Write(dir string, settings map[string]string) (commands []string,
 			return nil, err
 		}
 	}
+
 	bucket := cmp.Or(settings[installation.CodeBucket], "BUCKET")
 	tableAccess := settings[installation.LockAccess] == installation.TableAccess
 	if !tableAccess || settings[installation.TableKey] != "" || settings[installation.AlertTopic] != "" {
@@ -197,6 +201,7 @@ func (c *Code) Write(dir string, settings map[string]string) (commands []string,
 		}
 		commands = append(commands, shell.Line(verify...))
 	}
+
 	deploy := []string{
 		"aws", "cloudformation", "deploy", "--stack-name", installation.Name, "--template-file", filepath.Join(dir, template),
 		"--capabilities", "CAPABILITY_NAMED_IAM", "--parameter-overrides", installation.CodeBucket + "=" + bucket,
@@ -206,5 +211,6 @@ func (c *Code) Write(dir string, settings map[string]string) (commands []string,
 			deploy = append(deploy, name+"="+settings[name])
 		}
 	}
+
 	return append(commands, shell.Line("aws", "s3", "sync", filepath.Join(dir, keyPrefix), "s3://"+bucket+"/"+keyPrefix), shell.Line(deploy...)), nil
 }

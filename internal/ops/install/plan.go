@@ -87,10 +87,12 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 			return nil, fmt.Errorf("invalid --%s %q: must be in Region %s", flag, o.Settings[name], a.region)
 		}
 	}
+
 	s, err := a.awaitIdle(ctx, installation.Name)
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Plan{account: a, options: o, current: s}
 	p.settings, err = defaults(sharedTemplate)
 	if err != nil {
@@ -102,6 +104,7 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		unknown = p.keepInstalledSettings()
 	}
 	maps.Copy(p.settings, o.Settings)
+
 	switch {
 	case o.VerifyOnly:
 		// Test the per-function policy even if it is not installed, to show whether it would work.
@@ -117,12 +120,14 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 			return nil, err
 		}
 	}
+
 	if err := p.planKey(ctx); err != nil {
 		return nil, err
 	}
 	if p.newTopic() != "" && !o.VerifyOnly {
 		p.warnings = append(p.warnings, topicWarning)
 	}
+
 	return p, nil
 }
 
@@ -217,6 +222,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("check for an existing lock table: %w", err)
 	}
+
 	var keys []string
 	for _, k := range out.Table.KeySchema {
 		for _, d := range out.Table.AttributeDefinitions {
@@ -233,6 +239,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 	case out.Table.TableStatus == types.TableStatusDeleting:
 		return false, fmt.Errorf("%w: it is being deleted; retry in a minute", errTable)
 	}
+
 	ttl, err := a.tables.DescribeTimeToLive(ctx, &dynamodb.DescribeTimeToLiveInput{TableName: name})
 	if err != nil {
 		return false, fmt.Errorf("read the lock table's TTL setting: %w", err)
@@ -241,6 +248,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 		return false, a.withRemedy(fmt.Errorf("%w: TTL must be enabled on the expires attribute", errTable),
 			"aws dynamodb update-time-to-live --table-name solotick --time-to-live-specification Enabled=true,AttributeName=expires")
 	}
+
 	return true, nil
 }
 
@@ -248,6 +256,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 func (p *Plan) String() string {
 	var b strings.Builder
 	row := func(label, text string) { fmt.Fprintf(&b, "%-12s %s\n", label, text) }
+
 	a := p.account
 	row("Account", a.caller.AccountID+", as "+a.caller.Resource)
 	row("Region", a.region)
@@ -265,15 +274,18 @@ func (p *Plan) String() string {
 	} else if p.changes(installation.AlertTopic) {
 		row("Alert topic", "return to the installation's own topic")
 	}
+
 	if p.probes() {
 		row("Policy test", "temporary stack "+probeStack+" with a function, role, event bus and two tables")
 	}
 	if p.newTopic() != "" {
 		row("Topic test", "sends a test message and a temporary alarm's OK notification to the topic")
 	}
+
 	if p.options.VerifyOnly {
 		return b.String() + formatWarnings(p.warnings)
 	}
+
 	action := "create with version "
 	table := "kept if you uninstall"
 	access := "only its own locks"
@@ -288,6 +300,7 @@ func (p *Plan) String() string {
 	if p.settings[installation.LockAccess] == installation.TableAccess {
 		access = "EVERY lock in the table"
 	}
+
 	row("Stack", installation.Name+": "+action+cmp.Or(p.options.Version, devel))
 	row("  Table", installation.Name+": "+table)
 	row("  Event bus", installation.Name)
@@ -297,6 +310,7 @@ func (p *Plan) String() string {
 	row("  Alerts", "SNS topic, three alarms and a dashboard; email: "+cmp.Or(p.settings[installation.AlertEmail], "none"))
 	row("  Events", "one per alert, with the source "+installation.AlertSource+" and the function's tag "+cmp.Or(p.settings[installation.AlertTag], installation.DefaultAlertTag))
 	row("Cost", "about $0.65 a month, plus discovery time and up to $3 for the dashboard")
+
 	return b.String() + formatWarnings(p.warnings)
 }
 

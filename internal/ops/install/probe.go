@@ -59,6 +59,7 @@ func (a *Account) verify(ctx context.Context, p *Plan, code Code) error {
 // policy has propagated.
 func (a *Account) probe(ctx context.Context, function string, ownOnly bool) error {
 	a.logf("Testing the lock policy. IAM can take a few minutes to apply it.")
+
 	own := "LOCK#" + function
 	deadline := time.Now().Add(propagationTimeout)
 	lastFailure := time.Now()
@@ -76,6 +77,7 @@ func (a *Account) probe(ctx context.Context, function string, ownOnly bool) erro
 			}
 			break
 		}
+
 		failedTooLong := err != nil && time.Now().After(deadline)
 		if failedTooLong || cannotInvoke(err) {
 			return err
@@ -84,12 +86,14 @@ func (a *Account) probe(ctx context.Context, function string, ownOnly bool) erro
 			return ctx.Err()
 		}
 	}
+
 	if !ownOnly {
 		return nil
 	}
 	if _, err := a.expect(ctx, function, false, own+"-2", own+"-2#rule/hourly", "LOCK#", "RUN#"+function); err != nil {
 		return err
 	}
+
 	a.logf("  passed: a function can use its own locks and no others")
 	return nil
 }

@@ -91,6 +91,7 @@ func (a *Account) reread(ctx context.Context, known stack) (stack, error) {
 	if err != nil {
 		return s, fmt.Errorf("read stack %s: %w", name, err)
 	}
+
 	found := out.Stacks[0]
 	s.id = aws.ToString(found.StackId)
 	s.status = found.StackStatus
@@ -104,9 +105,11 @@ func (a *Account) reread(ctx context.Context, known stack) (stack, error) {
 	for _, o := range found.Outputs {
 		s.outputs[aws.ToString(o.OutputKey)] = aws.ToString(o.OutputValue)
 	}
+
 	if s.status == types.StackStatusReviewInProgress {
 		return s, fmt.Errorf("stack %s: %w", name, errInReview)
 	}
+
 	// Recognize the installation's stack by its parameters, because a pipeline may replace its
 	// description.
 	ours := s.parameters[installation.LockAccess] != "" && s.parameters[installation.ExistingTable] != ""
@@ -116,6 +119,7 @@ func (a *Account) reread(ctx context.Context, known stack) (stack, error) {
 	if !ours {
 		return s, fmt.Errorf("stack %s (%s): %w", name, s.status, errForeignStack)
 	}
+
 	return s, nil
 }
 
@@ -150,11 +154,13 @@ func isDeletionResult(s stack) bool { return s.id == "" || s.status == types.Sta
 func (a *Account) follow(ctx context.Context, before stack, op operation) (stack, error) {
 	seen := map[string]bool{}
 	a.newEvents(ctx, before, seen)
+
 	token := "solotick-" + rand.Text() // lets CloudFormation recognize the SDK's retries
 	id, err := op.start(&token)
 	if err != nil && !awserr.HasCode(err, "TokenAlreadyExistsException") { // the SDK retried a request that had succeeded
 		return before, err
 	}
+
 	known := stack{name: before.name, id: cmp.Or(before.id, id)}
 	cause := "" // the first failure; later ones are usually cancellations
 	fresh := time.Now()
@@ -163,6 +169,7 @@ func (a *Account) follow(ctx context.Context, before stack, op operation) (stack
 		if err != nil {
 			return s, err
 		}
+
 		for _, e := range a.newEvents(ctx, s, seen) {
 			status := string(e.ResourceStatus)
 			if strings.HasSuffix(status, "_FAILED") {
@@ -172,6 +179,7 @@ func (a *Account) follow(ctx context.Context, before stack, op operation) (stack
 				a.logf("  %-16s %s", status, aws.ToString(e.ResourceType))
 			}
 		}
+
 		// If a repeated deletion fails again, only a new event shows that the status is current.
 		repeated := s.status == types.StackStatusDeleteFailed && before.status == types.StackStatusDeleteFailed && cause == ""
 		switch {
@@ -184,6 +192,7 @@ func (a *Account) follow(ctx context.Context, before stack, op operation) (stack
 			return s, fmt.Errorf("stack %s (%s): %w", s.name, cmp.Or(s.status, "not found"), errNoResult)
 		}
 	}
+
 	return before, ctx.Err()
 }
 
@@ -213,6 +222,7 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 		parameters = append(parameters, types.Parameter{ParameterKey: &name, ParameterValue: &value})
 	}
 	capabilities := []types.Capability{types.CapabilityCapabilityNamedIam}
+
 	create := func(token *string) (string, error) {
 		out, err := a.stacks.CreateStack(ctx, &cloudformation.CreateStackInput{
 			StackName: &s.name, TemplateBody: &template, Parameters: parameters, Capabilities: capabilities, ClientRequestToken: token,
@@ -228,10 +238,12 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 		})
 		return "", err
 	}
+
 	op := operation{start: update, isResult: func(after stack) bool { return after.updated.After(s.updated) }}
 	if s.id == "" {
 		op = operation{start: create, isResult: func(after stack) bool { return after.id != "" }}
 	}
+
 	a.logf("Deploying stack %s", s.name)
 	after, err := a.follow(ctx, s, op)
 	switch {
@@ -242,6 +254,7 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 	case after.status != types.StackStatusCreateComplete && after.status != types.StackStatusUpdateComplete:
 		return after, a.failure(after)
 	}
+
 	return after, nil
 }
 

@@ -115,6 +115,7 @@ func (a *Account) logTableDeletion() {
 func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err error) {
 	prefix := a.arn("lambda", a.region, "layer:"+installation.Name+":")
 	isOurs := func(l types.Layer) bool { return strings.HasPrefix(aws.ToString(l.Arn), prefix) }
+
 	published := map[string][]string{}
 	for pages := lambda.NewListFunctionsPaginator(a.functions, &lambda.ListFunctionsInput{FunctionVersion: types.FunctionVersionAll}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
@@ -135,6 +136,7 @@ func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err
 			}
 		}
 	}
+
 	for name, numbers := range published {
 		for pages := lambda.NewListAliasesPaginator(a.functions, &lambda.ListAliasesInput{FunctionName: &name}); pages.HasMorePages(); {
 			page, err := pages.NextPage(ctx)
@@ -148,6 +150,7 @@ func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err
 			}
 		}
 	}
+
 	slices.Sort(users)
 	return users, versions, nil
 }

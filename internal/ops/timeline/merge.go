@@ -61,10 +61,12 @@ func addRun(tick []Entry, e Entry) []Entry {
 	if !is {
 		return append(tick, e)
 	}
+
 	e.invocations = 1
 	if run.PartitionDone {
 		e.partitionsDone = 1
 	}
+
 	i := len(tick) - 1 // the entry to merge with, or -1
 	for ; i >= 0; i-- {
 		if r, is := progressOf(tick[i]); is && r.RunsTick.Equal(run.RunsTick) && r.Forced == run.Forced {
@@ -79,12 +81,14 @@ func addRun(tick []Entry, e Entry) []Entry {
 		// failures.
 		return slices.Insert(tick, 0, e)
 	}
+
 	sum, _ := progressOf(tick[i])
 	// The merged entry shows the run that completed the tick, or else the newest run.
 	newestSoFar := sum.Outcome != string(singleton.Completed) && run.At.After(sum.At)
 	if run.Outcome == string(singleton.Completed) || newestSoFar {
 		sum, run = run, sum
 	}
+
 	sum.WorkedMS += run.WorkedMS
 	counts := map[string]int64{}
 	maps.Copy(counts, sum.Counts)
@@ -92,6 +96,7 @@ func addRun(tick []Entry, e Entry) []Entry {
 		counts[name] += n
 	}
 	sum.Counts = counts
+
 	tick[i].Detail = sum
 	tick[i].By = cmp.Or(tick[i].By, e.By)
 	tick[i].invocations++

@@ -74,10 +74,12 @@ func (known recentRuns) updated(ctx context.Context, c *operator.Client, j statu
 	if unchanged && !known.read.IsZero() {
 		return known
 	}
+
 	recent := recentRuns{token: j.Token, read: c.Now()}
 	if c.History == nil || j.Plain {
 		return recent
 	}
+
 	ticks := map[int64]bool{}
 	query := history.Query{Limit: pageSize}
 	for range maxPages {
@@ -87,12 +89,14 @@ func (known recentRuns) updated(ctx context.Context, c *operator.Client, j statu
 			recent.horizon = recent.read // do not claim that a due time has no run
 			break
 		}
+
 		for _, e := range entries {
 			if run, is := runOf(e); is {
 				recent.runs = append(recent.runs, run)
 				ticks[timeOf(run.Header).Unix()] = true
 			}
 		}
+
 		if len(entries) < pageSize {
 			recent.horizon = time.Time{}
 			break
@@ -106,6 +110,7 @@ func (known recentRuns) updated(ctx context.Context, c *operator.Client, j statu
 			query.To = recent.horizon.Add(-time.Millisecond)
 		}
 	}
+
 	return recent
 }
 

@@ -34,6 +34,7 @@ func unfinishedPositions(f *Facts) (all []position) {
 	state := f.State
 	rerunUnfinished := state.Rerun != nil && !state.Rerun.Done
 	rerunRanLast := rerunUnfinished && health.LastRun(state).Tick.Equal(state.Rerun.Tick)
+
 	cursorTickUnfinished := state.CursorTick.After(state.Tick)
 	if cursorTickUnfinished {
 		all = append(all, position{
@@ -41,6 +42,7 @@ func unfinishedPositions(f *Facts) (all []position) {
 			restart: f.commandWithReason("progress", "--clear-cursor"), ownsLastRun: !rerunRanLast,
 		})
 	}
+
 	for _, partition := range state.Partitions {
 		sameTick := partition.State.CursorTick.Equal(state.CursorTick)
 		if partition.Status == control.PartitionDone || !sameTick {
@@ -52,6 +54,7 @@ func unfinishedPositions(f *Facts) (all []position) {
 			restart: f.commandWithReason("progress", "--partition", index, "--clear-cursor"), ownsLastRun: true,
 		})
 	}
+
 	if rerunUnfinished {
 		tick := state.Rerun.Tick
 		all = append(all, position{
@@ -59,6 +62,7 @@ func unfinishedPositions(f *Facts) (all []position) {
 			restart: f.run(tick, "--tick", exactTime(tick), "--force", "--restart"), ownsLastRun: rerunRanLast,
 		})
 	}
+
 	return all
 }
 

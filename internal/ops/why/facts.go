@@ -23,6 +23,7 @@ func (f *Facts) Remember(r *control.Record) {
 	if r == nil || !r.Tick.Equal(f.Tick) {
 		return
 	}
+
 	recorded := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
 	var source events.Kind // only the start event knows what started the run
 	for i, detail := range f.Runs {
@@ -42,6 +43,7 @@ func (f *Facts) Remember(r *control.Record) {
 			break
 		}
 	}
+
 	if r.Ended.IsZero() {
 		f.Runs = append(f.Runs, events.RunStarted{Header: recorded, Began: r.Started, LogStream: r.LogStream})
 	} else {
@@ -50,6 +52,7 @@ func (f *Facts) Remember(r *control.Record) {
 			TickSource: source, LogStream: r.LogStream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
 		})
 	}
+
 	f.SortRuns()
 }
 

@@ -60,12 +60,14 @@ func halted(f *Facts, failing bool) *finding {
 	lock := f.State
 	report := lockOnlyReport(f) // a started tick depends only on the lock
 	waitEnd := health.WaitUntil(lock, f.Now)
+
 	halt := func(reason Reason, text string, next Step) *finding {
 		return &finding{reason: reason, text: f.jobAndTick() + " " + text + ".", next: next}
 	}
 	resume := f.command("resume")
 	skip := f.commandWithReason("progress", "--skip")
 	chain := lock.Chain
+
 	switch {
 	case chain.Skipping:
 		return halt(Stopped, "is being skipped", skip.introduce("If the command that skips the tick was interrupted, run that command again:"))
@@ -89,6 +91,7 @@ func halted(f *Facts, failing bool) *finding {
 	case waitEnd.IsZero(), report.Phase != phase.Delayed: // no wait delays the tick
 		return nil
 	}
+
 	// The handler has asked to wait until waitEnd.
 	text := "The observer continues the tick after the wait. To end the wait now:"
 	if !health.Resumes(lock, f.Now) { // the observer will not invoke the job again
@@ -120,6 +123,7 @@ func failedAttempt(f *Facts) *finding {
 	worst := health.Worst(f.State, f.Now)
 	lock := worst.State
 	found := &finding{also: movePartitionCursor(f, worst.Partition)}
+
 	var failure, log string
 	failed := health.Failed(lock, f.Now)
 	switch {
@@ -143,16 +147,19 @@ func failedAttempt(f *Facts) *finding {
 	default:
 		return nil
 	}
+
 	subject := f.jobAndTick()
 	if partition := worst.Partition; partition != nil {
 		subject += fmt.Sprint(": partition ", partition.Index)
 	} else if len(f.State.Partitions) > 0 { // every partition is done
 		subject += ": the final step"
 	}
+
 	retry := "The observer will retry it. To retry without a delay:"
 	if !health.Resumes(f.State, f.Now) { // the observer will not invoke the job again
 		retry = "The FinishWithin period allows no further attempt, so the next tick retries it. To retry now:"
 	}
+
 	found.text = subject + " " + failure + "."
 	found.next = f.command("resume").introduce(log + retry)
 	return found

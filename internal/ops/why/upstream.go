@@ -31,6 +31,7 @@ func completedOverGap(f *Facts) *finding {
 	if gap == nil || gap.From.IsZero() { // a gap without a start precedes the job's first run
 		return nil
 	}
+
 	// The gap must overlap the run's interval, (run.Since, f.Tick]. Its stored bounds are rounded outward,
 	// so each comparison allows for a second.
 	endsBeforeInterval := gap.To.Sub(run.Since) < time.Second
@@ -38,10 +39,12 @@ func completedOverGap(f *Facts) *finding {
 	if endsBeforeInterval || startsAfterTick {
 		return nil
 	}
+
 	gapClosed := len(f.allWork.Of(gap.To).Entries) == 0 // the list of unfinished work no longer has it
 	if gapClosed {
 		return nil
 	}
+
 	endsWithinInterval := !gap.To.After(f.Tick)
 	startsWithinInterval := gap.From.Sub(run.Since) > -time.Second
 	gapText := f.words.Interval("the time from ", gap.From, gap.To)
