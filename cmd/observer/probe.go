@@ -34,6 +34,7 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 			results[i] = p.publish(ctx, name)
 			continue
 		}
+
 		key := probeKey(name)
 		remove := aws.String("REMOVE probe")
 		_, get := p.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &p.locks, Key: key})
@@ -41,11 +42,13 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 		_, check := p.client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{{
 			ConditionCheck: &types.ConditionCheck{TableName: &p.locks, Key: key, ConditionExpression: aws.String("attribute_not_exists(probe)")},
 		}}})
+
 		// AWS does not document whether dynamodb:LeadingKeys also includes the other table's key.
 		_, fenced := p.client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{
 			{Update: &types.Update{TableName: &p.locks, Key: key, UpdateExpression: remove}},
 			{Put: &types.Put{TableName: &p.data, Item: probeKey("data")}},
 		}})
+
 		r := &results[i]
 		for action, err := range map[string]error{"GetItem": get, "UpdateItem": update, "ConditionCheckItem": check, installation.ProbeTransaction: fenced} {
 			switch {
@@ -57,10 +60,12 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 				return nil, fmt.Errorf("%s on %s: %w", action, name, err)
 			}
 		}
+
 		if update != nil {
 			r.Reason = update.Error()
 			continue
 		}
+
 		err := p.bus.Publish(ctx, events.RunStarted{Header: events.Header{Job: "probe", At: time.Now()}})
 		if err == nil {
 			r.Allowed = append(r.Allowed, installation.ProbeEvents)
@@ -68,6 +73,7 @@ func (p probe) handle(ctx context.Context, keys []string) ([]installation.Probe,
 			r.Denied = append(r.Denied, installation.ProbeEvents)
 		}
 	}
+
 	return results, nil
 }
 

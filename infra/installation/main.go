@@ -26,11 +26,13 @@ func run(args []string) error {
 	if len(args) != 1 {
 		return fmt.Errorf("got %d arguments, want 1\nusage: installation DIR", len(args))
 	}
+
 	dir, err := os.MkdirTemp("", "solotick-installation-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	// The constructs need an executable. The real code comes from the bucket.
 	stub := filepath.Join(dir, "stub")
 	out := filepath.Join(dir, "out")
@@ -44,6 +46,7 @@ func run(args []string) error {
 	if err := os.Chmod(executable, 0o755); err != nil { // the constructs require this mode, whatever the umask
 		return err
 	}
+
 	app := awscdk.NewApp(&awscdk.AppProps{Outdir: &out, BuiltinCloudFormationValidation: jsii.Bool(false), AnalyticsReporting: jsii.Bool(false)})
 	shared := newStack(app, installation.Name, "solotick: resources shared by the scheduled functions in this Region")
 	if err := shared.addShared(stub); err != nil {
@@ -52,6 +55,7 @@ func run(args []string) error {
 	probe := newStack(app, "probe", "solotick: temporary test of the lock policy; safe to delete")
 	probe.addProbe()
 	app.Synth(nil)
+
 	for _, s := range []stack{shared, probe} {
 		text, err := os.ReadFile(filepath.Join(out, *s.scope.TemplateFile()))
 		if err != nil {
@@ -61,5 +65,6 @@ func run(args []string) error {
 			return err
 		}
 	}
+
 	return nil
 }

@@ -62,6 +62,7 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	if staleCheck {
 		return in, false
 	}
+
 	record := u.After
 	id := "" // identifies the alert; stays empty if the event only repairs the incident
 	switch {
@@ -81,13 +82,16 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 		in.Last = ""
 		return in, hadPendingAlert
 	}
+
 	in.Changed = u.At.UnixMilli()
 	in.Function = cmp.Or(u.Function, in.Function)
 	in.Record.Job = record.Job
+
 	alreadyQueued := id != "" && id == in.Last // by an earlier check that found the same alert
 	if alreadyQueued {
 		return in, true
 	}
+
 	in.Last = id
 	return o.queue(in, record, u), true
 }

@@ -26,20 +26,25 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 	f := newFinder(ctx, cfg, Query{}, nil)
 	ctx, cancel := f.requestContext(ctx)
 	defer cancel()
+
 	triggers, err := f.listRules(ctx)
 	if err != nil {
 		return nil, false, err
 	}
+
 	summaries, err := f.listSchedules(ctx)
 	if err != nil {
 		return nil, false, err
 	}
+
 	f.Cache.keepUnchanged(summaries)
 	byTarget := schedulesOfOtherTargets(summaries)
 	hasFailed := func() bool { return len(f.failures) > 0 }
+
 	// Read each target's schedules, because only a full read shows whether a schedule is recurring.
 	unread := readInRotation(ctx, f, "", byTarget, hasFailed, func(all []types.ScheduleSummary) {
 		schedules, complete := f.readSchedules(ctx, "", all)
+
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		triggers = append(triggers, schedules...)
@@ -48,6 +53,7 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 	if len(f.failures) > 0 {
 		return nil, false, f.failures[0]
 	}
+
 	for _, t := range triggers {
 		if t.encrypted {
 			partial = true
@@ -56,6 +62,7 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 		}
 	}
 	slices.SortStableFunc(others, func(a, b Other) int { return cmp.Compare(a.Name, b.Name) })
+
 	return others, partial || len(unread) > 0 || f.mayLackTriggers(), nil
 }
 

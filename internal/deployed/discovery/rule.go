@@ -29,21 +29,25 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 		if err != nil {
 			return nil, f.listingError(ctx, listRules, err)
 		}
+
 		for _, r := range page.Rules {
 			if aws.ToString(r.ScheduleExpression) != "" && f.passesCanaryFilter(aws.ToString(r.Name)) {
 				rules[aws.ToString(r.Name)] = r
 			}
 		}
+
 		if aws.ToString(page.NextToken) == "" {
 			break
 		}
 		in.NextToken = page.NextToken
 	}
+
 	var all []Trigger
 	var failed error
 	hasFailed := func() bool { return failed != nil }
 	unread := readInRotation(ctx, f, "rules", rules, hasFailed, func(r types.Rule) {
 		triggers, err := f.readRule(ctx, r)
+
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		all = append(all, triggers...)
@@ -52,6 +56,7 @@ func (f *finder) listRules(ctx context.Context) ([]Trigger, error) {
 	if len(unread) > 0 && failed == nil { // only a cancellation can have stopped the reads
 		failed = f.listingError(ctx, listTargets, ctx.Err())
 	}
+
 	slices.SortStableFunc(all, func(a, b Trigger) int { return cmp.Compare(a.ARN, b.ARN) })
 	return all, failed
 }

@@ -108,15 +108,18 @@ func (f *finder) readSchedules(ctx context.Context, list string, all []types.Sch
 			triggers = append(triggers, scheduleTrigger(cached.recurring))
 		}
 	}
+
 	oneTimeCount := 0 // also counts deleted schedules
 	failed := false
 	stop := func() bool {
 		tooManyOneTime := len(f.Names) == 0 && oneTimeCount >= maxOneTime
 		return failed || tooManyOneTime
 	}
+
 	read := func(summary types.ScheduleSummary) {
 		t, recurring, err := f.readSchedule(ctx, summary)
 		f.recordFailure(ctx, err)
+
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		switch {
@@ -128,10 +131,12 @@ func (f *finder) readSchedules(ctx context.Context, list string, all []types.Sch
 			oneTimeCount++
 		}
 	}
+
 	// Move the oldest schedules out of uncached, so that every search reads them first.
 	oldest := removeOldest(uncached)
 	unreadOldest := readInRotation(ctx, f, "", oldest, stop, read)
 	unreadOthers := readInRotation(ctx, f, list, uncached, stop, read)
+
 	allRead := len(unreadOldest)+len(unreadOthers) == 0
 	return triggers, allRead && !failed
 }

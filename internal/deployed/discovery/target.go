@@ -79,6 +79,7 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 			isUpstream[FunctionName(name)] = true
 		}
 	}
+
 	upstream := map[string]*targeted{}
 	adopted := map[string]*targeted{}
 	unadopted := map[string]*targeted{}
@@ -99,16 +100,19 @@ func (f *finder) readTargets(ctx context.Context, rules []Trigger, schedules []t
 			unadopted[fn.Name] = t
 		}
 	}
+
 	// Each list is read until a percentage of the search's time has passed.
 	if unread := f.readList(ctx, "upstream", upstream, adoptedShare); unread > 0 {
 		f.behind = fmt.Sprintf("%d functions that other jobs run after were not read", unread)
 	}
+
 	unread := f.readList(ctx, "adopted", adopted, adoptedShare)
 	read := len(adopted) - unread
 	tooSlow := read*maxSearches < len(adopted) // at this rate, maxSearches searches would not read them all
 	if tooSlow && len(f.failures) == 0 {
 		f.behind = fmt.Sprintf("only %d of %d adopted functions were read", read, len(adopted))
 	}
+
 	f.readList(ctx, "unadopted", unadopted, unadoptedShare)
 }
 

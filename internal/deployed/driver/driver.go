@@ -46,6 +46,7 @@ func (d *Driver[R]) Run(ctx context.Context) (err error) {
 	results := make(chan R)
 	running := 0
 	hasRoom := func() bool { return !d.Serial || running == 0 }
+
 	for {
 		for err == nil && hasRoom() && len(d.due) > 0 {
 			invoke := d.due[0]
@@ -53,6 +54,7 @@ func (d *Driver[R]) Run(ctx context.Context) (err error) {
 			go func() { results <- invoke() }()
 			running++
 		}
+
 		var event events.Detail
 		if running > 0 {
 			select {
@@ -71,6 +73,7 @@ func (d *Driver[R]) Run(ctx context.Context) (err error) {
 		} else if again, err := d.Idle(); err != nil || !again {
 			return err
 		}
+
 		ticks, failed := d.Reconcile(ctx, event)
 		for _, tick := range ticks {
 			d.Add(func() R { return d.Invoke(tick) })

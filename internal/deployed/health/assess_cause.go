@@ -144,6 +144,7 @@ func overdueCause(r Report, now time.Time) string {
 func unfinishedCause(r Report, now time.Time) string {
 	chain := r.Lock.Chain
 	problem := Worst(r.Lock, now).problem(now) // "" unless attempts fail or never start
+
 	howItResumes := "it resumes at the next tick"
 	if r.Disabled {
 		howItResumes = "its schedule is off, so it waits for `solotick resume`"
@@ -152,6 +153,7 @@ func unfinishedCause(r Report, now time.Time) string {
 	if r.Phase != phase.OutOfTime {
 		periodOver = "its FinishWithin period allows no further attempt, and " + howItResumes
 	}
+
 	waitEnd := WaitUntil(r.Lock, now)
 	waiting := !waitEnd.IsZero()
 	observerContinues := Resumes(r.Lock, now)

@@ -35,17 +35,20 @@ func (r Report) withUnproven(now time.Time) Report {
 	if j.Spec.FinishWithin == 0 || !Unproven(j, lock) {
 		return r
 	}
+
 	undelivered := r.Undelivered
 	r.Undelivered = time.Time{}
 	if j.Problem != "" || PauseInEffect(lock) || len(lock.Faults) > 0 { // these problems explain more
 		return r
 	}
+
 	noRun := "no run has acquired the lock since the function's last deployment"
 	if !j.Deployed.IsZero() {
 		noRun += " at " + formatTime(j.Deployed)
 	}
 	const suspicion = "its code either takes no lock or fails at startup"
 	const remedy = ": check its log, and that its code calls solotick.Wrap or solotick.Start, or starts the wrapper"
+
 	failsInTick := LongTickUnfinished(lock) && r.Failure != ""
 	switch {
 	case failsInTick && Failed(Worst(lock, now).State, now): // the earlier code failed
@@ -57,6 +60,7 @@ func (r Report) withUnproven(now time.Time) Report {
 	default:
 		return r
 	}
+
 	if !r.Overdue.IsZero() {
 		r.Cause = r.Failure
 	}

@@ -49,6 +49,7 @@ func (p *Pipeline) Complete(r Report) Report {
 	if spec.After == "" {
 		return r
 	}
+
 	var upstream []Report
 	var window time.Duration // the longest delay with which a trigger delivers an upstream tick
 	for _, name := range spec.Upstream() {
@@ -61,14 +62,17 @@ func (p *Pipeline) Complete(r Report) Report {
 			r.changed = latest(r.changed, up.changed)
 		}
 	}
+
 	tick, dueTimeKnown := r.nextTick(upstream, p.Now)
 	cannotStart := r.Paused || r.Disabled || LongTickUnfinished(r.Lock)
 	if r.Unread != nil || cannotStart || tick.IsZero() {
 		return r
 	}
+
 	r.behind = true
 	allowed := spec.FinishWithin + window + time.Minute // the minute is the trigger's precision
 	late := dueTimeKnown && p.Now.Sub(tick) > allowed
+
 	awaited := slices.DeleteFunc(slices.Clone(upstream), func(up Report) bool { return up.completed(tick, p.Now) })
 	if len(awaited) == 0 {
 		endedRecently := func(up Report) bool { return p.Now.Sub(LastRun(up.Lock).Ended) < observerLag }
@@ -78,6 +82,7 @@ func (p *Pipeline) Complete(r Report) Report {
 		}
 		return r
 	}
+
 	blocker := slices.IndexFunc(awaited, func(up Report) bool { return !up.onTime() })
 	followed := max(blocker, 0) // without a blocker, the text follows the first awaited job
 	r.Waiting = waitingFor(tick, awaited, followed)
@@ -85,6 +90,7 @@ func (p *Pipeline) Complete(r Report) Report {
 		r.Overdue = tick
 		r.Cause = cmp.Or(r.job.Problem, "it "+r.Waiting.Text)
 	}
+
 	return r
 }
 

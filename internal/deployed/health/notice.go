@@ -68,11 +68,13 @@ func (r Report) Dropped() (_ Notice, found bool) {
 	if r.job.Spec.After == "" || limit <= 0 || gap == nil || gap.From.IsZero() {
 		return Notice{}, false
 	}
+
 	cutoff := lock.Tick.Add(-limit)                                 // the last run covered no earlier time
 	startsBeforeCutoff := gap.From.Before(cutoff.Add(-time.Second)) // stored gaps are rounded to seconds
 	if !startsBeforeCutoff {
 		return Notice{}, false
 	}
+
 	completedByRun := lock.Prev != nil && lock.Prev.Tick.Equal(lock.Tick) && lock.Prev.Outcome == string(singleton.Completed)
 	reachesLastTick := !gap.To.Before(lock.Tick)
 	if !completedByRun && reachesLastTick { // an operator has skipped the tick
@@ -81,6 +83,7 @@ func (r Report) Dropped() (_ Notice, found bool) {
 	if leftWorkAt(lock, gap.To) { // see [KindWorkLeft]
 		return Notice{}, false
 	}
+
 	notice := Notice{
 		Kind: DroppedData, Since: gap.From, Tick: gap.To, Flags: rerunFlags(gap.To),
 		Advice: "Raise or remove CatchUp, so that it covers the upstream jobs' longest interval or outage. This run covers the missing time:",
@@ -92,6 +95,7 @@ func (r Report) Dropped() (_ Notice, found bool) {
 		cause = "so upstream data was dropped"
 	}
 	notice.Text = fmt.Sprintf("no run covered the time from %s to %s: it was older than the job's CatchUp of %s, %s", formatTime(gap.From), formatTime(gap.To), limit, cause)
+
 	return notice, true
 }
 

@@ -24,6 +24,7 @@ func Watched(j catalog.Job, stored history.Watched, lock control.State, now time
 	w := stored
 	entry := j.Entry()
 	changed := LastSeenFingerprint(w) != entry.Fingerprint() // the schedule is new, edited, disabled or enabled
+
 	// Tracking restarts if one enabled schedule replaces another, but not if a trigger is turned off or on.
 	rescheduled := changed && !LastSeenDisabled(w) && !entry.Disabled
 	switch {
@@ -33,20 +34,24 @@ func Watched(j catalog.Job, stored history.Watched, lock control.State, now time
 	case w.Tracked.IsZero() || rescheduled:
 		w.Tracked = now
 	}
+
 	if changed {
 		w.Rhythm = entry.Fingerprint()
 		w.Changed = now
 		w.Since = now
 		w.Rests = PauseInEffect(lock)
 	}
+
 	pauseExpired := lock.Paused != nil && !PauseInEffect(lock) && lock.Paused.Until.After(w.Since)
 	if pauseExpired {
 		w.Rests = false
 		w.Since = lock.Paused.Until
 	}
+
 	if lastSeenPaused(w) != PauseInEffect(lock) { // a pause has begun or ended
 		w.Rests = PauseInEffect(lock)
 		w.Since = now
 	}
+
 	return w
 }

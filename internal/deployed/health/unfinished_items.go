@@ -82,12 +82,14 @@ func (r Report) skipsByTick() []Entry {
 		e.Items = append(e.Items, item)
 		byTick[item.Tick.UnixMilli()] = e
 	}
+
 	if items := r.past.skipped; len(items) > 0 {
 		if tick := items[0].Tick; len(byTick[tick.UnixMilli()].Items) == 0 {
 			// These items must not change the job's health, because status does not read the history.
 			byTick[tick.UnixMilli()] = Entry{Last: tick, At: r.past.at, Level: Healthy, Items: items}
 		}
 	}
+
 	for _, o := range r.ledger.Overflows {
 		if o.applies(r.Lock, r.at) {
 			e := byTick[o.Tick]
@@ -98,6 +100,7 @@ func (r Report) skipsByTick() []Entry {
 			byTick[o.Tick] = e
 		}
 	}
+
 	var entries []Entry
 	for _, tick := range slices.Sorted(maps.Keys(byTick)) {
 		entries = append(entries, r.fillSkipEntry(byTick[tick]))

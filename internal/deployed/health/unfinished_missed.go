@@ -129,9 +129,11 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 	if !r.TracksMissed() {
 		return r.withRanges()
 	}
+
 	l := r.ledger // a copy, so that r.ledger keeps only the stored ticks
 	l.ticks = slices.Clone(l.ticks)
 	l.recordFirstTicks(r.watched, r.delivered, r.at)
+
 	// Update the recorded ticks from the lock item, and withhold those that may only be late.
 	l.restoreSkipped(r.Lock, r.watched, r.at)
 	awaitsEvent := l.applyLock(r.Lock, r.watched, r.Done, r.at)
@@ -140,6 +142,7 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 	l.ticks = slices.DeleteFunc(l.ticks, r.mayBeLate)
 	withheld := len(l.ticks) < recorded
 	r.MissedPending = awaitsEvent || withheld
+
 	// Add the due times after the last completed tick, and the tick of a failed last run.
 	if !r.Done.IsZero() { // without a completed tick, the lock item proves no missed tick
 		l.add(r.outstandingTicks(l.times))
@@ -150,6 +153,7 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 			l.add(tickList{failed})
 		}
 	}
+
 	r.missed = l.ticks
 	return r.withRanges()
 }

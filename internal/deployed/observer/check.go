@@ -67,6 +67,7 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	var in overdue.Input
 	var names []string
 	err := json.Unmarshal(event, &in)
+
 	// A list such as ["report"] sets err, but is not an error. The switch therefore tests for it first.
 	onlyNames := len(in.Jobs) > 0 && json.Unmarshal(list, &names) == nil
 	lacksSchedule := slices.ContainsFunc(in.Jobs, func(j overdue.JobEntry) bool { return j.Schedule == "" })
@@ -89,12 +90,14 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 		_ = o.Alerts.router().flush(ctx, c) // flush logs its errors
 		return nil
 	}
+
 	c, pollErr := o.poll(ctx, in)
 	flushErr := o.Alerts.router().flush(ctx, c)
 	if err := errors.Join(pollErr, flushErr); err != nil {
 		o.probeTable(ctx)
 		return fmt.Errorf("observer: %w", err)
 	}
+
 	return nil
 }
 
@@ -262,6 +265,7 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	j = c.schedules[j.Spec.Name].withDates(j)
 	p := polledJob{job: j, schedule: c.schedules[j.Spec.Name], at: time.Now()}
 	p.OutsideDates = j.OutsideDates
+
 	lock, err := o.controls.Look(ctx, j.Spec.Name)
 	if err != nil && isOutage(err) {
 		p.err = err
@@ -270,26 +274,32 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	if !c.full && !health.LongTickUnfinished(lock) {
 		return p
 	}
+
 	p.Lock = lock
 	j = j.WithLockError(err) // any remaining error is about this job's item
+
 	var watched history.Watched
 	if j.Spec.Schedule != "" || j.Spec.After != "" { // a discovered function may have no known trigger
 		watched, p.err = o.watch(ctx, c, &p)
 	}
 	j.Disabled = j.Disabled || p.err != nil // without the monitoring state, no tick counts as missed
+
 	var delivered time.Time
 	triggerOn := watched.Trigger == ""
 	expectsTicks := !j.Disabled && !health.PauseInEffect(lock) && triggerOn
 	if c.full && expectsTicks && j.NeedsDelivered() {
 		delivered, p.err = o.History.Delivered(ctx, j.Spec.Name, watched.Changed)
 	}
+
 	in := health.Input{Job: j, Lock: lock, Watched: watched, Delivered: delivered, Now: p.at}
 	p.Report = health.Assess(in)
 	p.assessed = true
+
 	// Report a disabled or removed trigger. An idle trigger is also off, but is not a problem.
 	if watched.Trigger != health.TriggerIdle {
 		p.Trigger = watched.Trigger
 	}
+
 	// A new finding can change the health, so store it and assess the job again.
 	denial := o.denial(ctx, c, p)
 	updated := withFindings(watched, j, lock, denial)
@@ -298,11 +308,13 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 		in.Watched = updated
 		p.Report = health.Assess(in)
 	}
+
 	shouldHaveFired := p.err == nil && p.schedule.fires
 	p = o.withLostWork(ctx, c, p, in)
 	if !shouldHaveFired {
 		p.Undelivered = time.Time{} // so that the observer does not start the tick
 	}
+
 	return p
 }
 

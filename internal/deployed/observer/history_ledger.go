@@ -23,6 +23,7 @@ func (o *Observer) applyToLedger(ctx context.Context, event events.Detail) error
 	if !relevant {
 		return nil
 	}
+
 	var watched history.Watched
 	// The jobs of a stack catch up and miss no ticks, so their monitoring state is not needed.
 	if _, stackOnly := o.Jobs.(*stackJobs); !stackOnly {
@@ -32,25 +33,30 @@ func (o *Observer) applyToLedger(ctx context.Context, event events.Detail) error
 			return err
 		}
 	}
+
 	now := time.Now()
 	if !change.Matters(watched, now) {
 		return nil
 	}
+
 	tracksMissed := !watched.Tracked.IsZero()
 	stored, err := o.Records.Ledger(ctx, change.Job, tracksMissed)
 	if err != nil {
 		return err
 	}
+
 	var found health.Records
 	found.Lock, err = o.controls.Look(ctx, change.Job)
 	if err != nil && isOutage(err) {
 		return err
 	}
+
 	// Any other error is about this job's item, which a full check reports. Continue with what was read.
 	found.History, err = o.readHistory(ctx, change.Job, change.Queries(stored, watched, now))
 	if err != nil {
 		return err
 	}
+
 	return o.Records.UpdateLedger(ctx, change.Job, stored, func(l health.EncodedLedger) health.EncodedLedger { return change.Apply(l, watched, found, now) })
 }
 

@@ -116,6 +116,7 @@ func (s *stackJobs) Long(ctx context.Context) (jobs map[string]catalog.Job, err 
 func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	var all []manifest.Parameter
 	var deployed time.Time
 	for pages := ssm.NewGetParametersByPathPaginator(s.parameters, &ssm.GetParametersByPathInput{Path: &s.path}); pages.HasMorePages(); {
@@ -130,15 +131,18 @@ func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, e
 			}
 		}
 	}
+
 	if len(all) == 0 && s.long.Load() == nil { // no manifest now, and none cached
 		// A new stack creates its manifest last, so there are no jobs yet.
 		s.app.Logger.LogAttrs(ctx, slog.LevelWarn, "manifest not found", slog.String("path", s.path))
 		return map[string]catalog.Job{}, nil
 	}
+
 	m, err := manifest.Read(all) // fails if there are no parameters
 	if err != nil {
 		return nil, err
 	}
+
 	jobs := map[string]catalog.Job{}
 	for name, j := range catalog.ForReconciler(m) {
 		if j.Observer == s.observer {
@@ -146,5 +150,6 @@ func (s *stackJobs) readManifest(ctx context.Context) (map[string]catalog.Job, e
 			jobs[name] = j
 		}
 	}
+
 	return jobs, nil
 }

@@ -75,15 +75,18 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 	case "DescribeEndpoints":
 		return reject("UnknownOperationException", "endpoint discovery is disabled because it would bypass the fence")
 	}
+
 	s.countRequest()
 	if s.bypass.Load() || isReadOnly(operation, body) {
 		return s.upstream.forward(w, r, body)
 	}
+
 	run, leave := s.acquireRun()
 	defer leave()
 	if run == nil {
 		return errNoRun
 	}
+
 	response, err := s.write(r, run, operation, body)
 	if err == nil {
 		write(w, http.StatusOK, response)
@@ -92,11 +95,13 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 	if f, is := errors.AsType[*apiError](err); !is || !slices.Contains(s.cfg.Unfenced, f.unfenced) {
 		return err
 	}
+
 	// The write is exempt from fencing. Check the lease anyway, to detect a process that stalled
 	// and lost the lock.
 	if err := run.run.Write(run.ctx); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(run.ctx, cancel)() // cancel the request when the run ends, because the run waits for it
@@ -169,6 +174,7 @@ func (s *activeRun) single(ctx context.Context, operation string, body []byte) e
 	if err := decode(body, &in); err != nil {
 		return err
 	}
+
 	var t transactItem
 	switch operation {
 	case "PutItem":
@@ -178,6 +184,7 @@ func (s *activeRun) single(ctx context.Context, operation string, body []byte) e
 	default:
 		t.Delete = &in.action
 	}
+
 	switch {
 	case in.ReturnValues != "" && in.ReturnValues != types.ReturnValueNone:
 		return notFenced("ReturnValues", fmt.Sprintf("%s with ReturnValues=%s cannot be fenced, because transactions do not return values: omit ReturnValues and read the item", operation, in.ReturnValues))
@@ -190,6 +197,7 @@ func (s *activeRun) single(ctx context.Context, operation string, body []byte) e
 	case t.Update != nil && in.UpdateExpression == nil:
 		return notFenced("UpdateExpression", "UpdateItem without an UpdateExpression cannot be fenced: add an UpdateExpression or use PutItem")
 	}
+
 	item, err := t.sdk()
 	if err != nil {
 		return err

@@ -81,6 +81,7 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 	if err := decode(body, &in); err != nil {
 		return nil, err
 	}
+
 	l := &s.loop
 	if in.Start != "" {
 		l.turn.Lock() // the run must learn of a second loop
@@ -88,6 +89,7 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 		return nil, invalid("another request to /loop is in flight: a run can have only one loop")
 	}
 	defer l.turn.Unlock()
+
 	switch {
 	case in.Start == "" && (in.Step != l.step || l.step == 0):
 		return nil, invalid(fmt.Sprintf("invalid Step %d: must be the step of the loop's unanswered call", in.Step))
@@ -106,6 +108,7 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 	default:
 		return nil, invalid(fmt.Sprintf(`invalid Start %.40q: must be "pages" or "items"`, in.Start))
 	}
+
 	l.request = in
 	l.step = 0
 	switch call, running := l.resume(); {

@@ -226,6 +226,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, path, cursor s
 	if err != nil {
 		return err
 	}
+
 	switch path {
 	case "":
 		return s.dynamoDB(w, r, operation, body)
@@ -233,6 +234,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, path, cursor s
 	default:
 		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: must be run, commit, checkpoint, yield, count, loop, or the base URL for DynamoDB", path))
 	}
+
 	want := http.MethodPost
 	if path == "run" {
 		want = http.MethodGet
@@ -246,15 +248,18 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, path, cursor s
 	if region := s.otherRegion(r); region != "" {
 		return invalid(fmt.Sprintf("the request is for Region %s but the lock is in %s: a transaction cannot span Regions", region, s.upstream.Region))
 	}
+
 	run, leave := s.acquireRun()
 	defer leave()
 	if run == nil {
 		return errNoRun
 	}
+
 	out, err := run.serve(path, cursor, body)
 	if err != nil {
 		return err
 	}
+
 	run.rejections.accept(path)
 	write(w, http.StatusOK, out)
 	return nil

@@ -165,6 +165,7 @@ func (s *activeRun) batch(ctx context.Context, body []byte) (*batchResponse, err
 	if err := decode(body, &in); err != nil {
 		return nil, err
 	}
+
 	var items []types.TransactWriteItem
 	var sizes []int
 	for _, table := range slices.Sorted(maps.Keys(in.RequestItems)) {
@@ -179,6 +180,7 @@ func (s *activeRun) batch(ctx context.Context, body []byte) (*batchResponse, err
 	if len(items) == 0 || len(items) > maxBatch {
 		return nil, invalid(fmt.Sprintf("1 validation error detected: the batch has %d writes: expected 1 to %d", len(items), maxBatch))
 	}
+
 	for len(items) > 0 {
 		n, size := 0, 0
 		for n < len(items) && (n == 0 || size+sizes[n] <= maxTransaction) {
@@ -190,6 +192,7 @@ func (s *activeRun) batch(ctx context.Context, body []byte) (*batchResponse, err
 		}
 		items, sizes = items[n:], sizes[n:]
 	}
+
 	return &batchResponse{}, nil
 }
 

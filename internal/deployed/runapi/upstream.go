@@ -33,6 +33,7 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 	if err != nil {
 		return err
 	}
+
 	out, err := http.NewRequestWithContext(r.Context(), http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -43,6 +44,7 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 			out.Header.Set(name, v)
 		}
 	}
+
 	credentials, err := u.Credentials.Retrieve(r.Context())
 	if err != nil {
 		return fmt.Errorf("no credentials for DynamoDB: %w", err)
@@ -51,11 +53,13 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 	if err := v4.NewSigner().SignHTTP(r.Context(), credentials, out, hex.EncodeToString(sum[:]), "dynamodb", signature.region, signature.time); err != nil {
 		return err
 	}
+
 	response, err := u.HTTPClient.Do(out)
 	if err != nil {
 		return networkError(err)
 	}
 	defer func() { _ = response.Body.Close() }()
+
 	for name, values := range response.Header {
 		if name != "Connection" && name != "Keep-Alive" && name != "Transfer-Encoding" {
 			w.Header()[name] = values

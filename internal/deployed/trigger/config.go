@@ -90,6 +90,7 @@ func LoadGo(getenv func(string) string) (Config, error) { return load(getenv, tr
 
 func load(getenv func(string) string, inGo bool) (Config, error) {
 	c := Config{Name: getenv(NameVariable), primary: getenv(PrimaryVariable)}
+
 	// Read the inputs first, so that an invalid setting cannot unlock them.
 	inputs := getenv(InputsVariable)
 	value, _ := decode([]byte(inputs))
@@ -97,6 +98,7 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 	if c.inputs == nil {
 		c.garbled = inputs
 	}
+
 	var err error
 	if text := getenv(describe.Spec); text != "" {
 		c.Settings, err = describe.ReadSpec(job.Spec{}, text)
@@ -110,9 +112,11 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 			return c, fmt.Errorf("invalid %s %q: %w", describe.Spec, text, err)
 		}
 	}
+
 	if err := c.readPartitioning(getenv); err != nil {
 		return c, err
 	}
+
 	if c.Named() && !c.native && (inputs != "" || c.Name != "") {
 		return c, fmt.Errorf("%s and %s cannot be used if %s has a name: remove the name to keep the function's own triggers", InputsVariable, NameVariable, describe.Spec)
 	}
@@ -124,6 +128,7 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 	if c.garbled != "" {
 		return c, redact.Invalid(InputsVariable, inputs, errors.New(`must be a JSON array of inputs, such as [{"report": "daily"}]`))
 	}
+
 	return c, nil
 }
 

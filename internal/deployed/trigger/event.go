@@ -121,6 +121,7 @@ func (c Config) classifyAdopted(payload []byte) Event {
 func classifyFields(value any) Event {
 	fields, _ := value.(map[string]any)
 	fields = maps.Clone(fields)
+
 	event := Event{Guarantee: OncePerTick}
 	var due string
 	var complete bool // the event has every field of a default event
@@ -135,6 +136,7 @@ func classifyFields(value any) Event {
 		}
 		event.Tick = takeTick(fields)
 	}
+
 	event.Tick.Time = parseTime(due)
 	if event.Tick.Time.IsZero() { // no usable time, as in the Lambda console's sample event
 		return Event{Guarantee: OneAtATime, Trigger: event.Trigger}
@@ -142,6 +144,7 @@ func classifyFields(value any) Event {
 	if strings.HasPrefix(event.Tick.ID, manualID) {
 		event.Tick = events.Tick{Time: event.Tick.Time, Source: events.KindManual}
 	}
+
 	if len(fields) > 0 {
 		input := inputName(bytes.ReplaceAll(encode(fields), []byte(due), nil))
 		event.Trigger = strings.TrimPrefix(event.Trigger+"/"+input, "/")
@@ -151,6 +154,7 @@ func classifyFields(value any) Event {
 			return Event{Guarantee: OneAtATime, Trigger: event.Trigger}
 		}
 	}
+
 	return event
 }
 

@@ -58,6 +58,7 @@ func (c Config) mark(event []byte, tick events.Tick) ([]byte, error) {
 			query.Set("tick", tick.Time.UTC().Format(time.RFC3339Nano))
 		}
 	}
+
 	key := keysOf(event).id
 	var marked []byte
 	if f, found := lastField(event, key); found {
@@ -67,6 +68,7 @@ func (c Config) mark(event []byte, tick events.Tick) ([]byte, error) {
 		before, after, _ := bytes.Cut(event, []byte("{"))
 		marked = fmt.Appendf(nil, `%s{%q:%s,%s`, before, key, encode(marker+query.Encode()), after)
 	}
+
 	if c.classifyAdopted(marked).Trigger != c.classifyAdopted(event).Trigger {
 		return nil, errors.New(`cannot force or continue a tick, because the trigger's input has its own "attempt" or "execution_id" field: set "execution_id" to a nonempty string in the input, or rename the field`)
 	}

@@ -40,6 +40,7 @@ func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid trigger %q: %w", s.ARN, err)
 	}
+
 	at := due.UTC().Format(time.RFC3339) // AWS sends whole seconds, and handlers rely on that format
 	sum := sha256.Sum256([]byte(s.ARN + at))
 	id := idPrefix + fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])[len(idPrefix):]
@@ -47,6 +48,7 @@ func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
 		"version": "0", "id": id, "detail-type": "Scheduled Event", "source": "aws.events",
 		"account": sender.AccountID, "time": at, "region": sender.Region, "resources": []any{s.ARN}, "detail": map[string]any{},
 	}
+
 	text := s.Input
 	switch {
 	case s.Scheduler() && text == "":
@@ -63,6 +65,7 @@ func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
 			return nil, err
 		}
 	}
+
 	if !json.Valid([]byte(text)) {
 		return nil, fmt.Errorf("invalid input %.200q: must be JSON", text)
 	}

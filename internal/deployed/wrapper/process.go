@@ -27,6 +27,7 @@ type process struct {
 func start(command, environ []string, marker string) (*process, error) {
 	ended, end := context.WithCancelCause(context.Background())
 	p := &process{ended: ended}
+
 	spawn := func(attributes *syscall.SysProcAttr) error {
 		p.cmd = exec.Command(command[0], command[1:]...) //nolint:noctx // kill ends it
 		p.cmd.Env = environ
@@ -36,6 +37,7 @@ func start(command, environ []string, marker string) (*process, error) {
 		p.cmd.Stderr = os.Stderr
 		return p.cmd.Start()
 	}
+
 	started := make(chan error)
 	go func() {
 		runtime.LockOSThread() // Pdeathsig kills the child if this thread exits
@@ -50,10 +52,12 @@ func start(command, environ []string, marker string) (*process, error) {
 			started <- err
 			return
 		}
+
 		p.tree = newTree(p.cmd.Process.Pid, marker)
 		started <- nil
 		end(p.wait())
 	}()
+
 	return p, <-started
 }
 
