@@ -63,6 +63,7 @@ func (r *batchGetRequest) run(db *DB) (any, error) {
 	case total > maxBatchGet:
 		return nil, validation("Too many items requested for the BatchGetItem call")
 	}
+
 	out := batchGetResponse{Responses: make(map[string][]item), UnprocessedKeys: make(map[string]*batchKeys), remaining: total}
 	if r.throttled {
 		out.remaining = 1
@@ -76,6 +77,7 @@ func (r *batchGetRequest) run(db *DB) (any, error) {
 		}
 		read[name] = units
 	}
+
 	out.ConsumedCapacity = r.reports(tables, read, nil)
 	return &out, nil
 }
@@ -94,6 +96,7 @@ func (out *batchGetResponse) collect(db *DB, name string, want *batchKeys) (unit
 	if err := want.rejectLegacy(); err != nil {
 		return 0, err
 	}
+
 	found := map[string]item{}
 	seen := make(map[string]bool, len(want.Keys))
 	for i, key := range want.Keys {
@@ -102,11 +105,13 @@ func (out *batchGetResponse) collect(db *DB, name string, want *batchKeys) (unit
 		if err != nil {
 			return 0, err
 		}
+
 		id := t.itemID(k)
 		if seen[id] {
 			return 0, validation("Provided list of item keys contains duplicates")
 		}
 		seen[id] = true
+
 		out.bytes += whole.size()
 		out.remaining--
 		if out.remaining < 0 || out.bytes > maxBatchBytes {
@@ -115,11 +120,13 @@ func (out *batchGetResponse) collect(db *DB, name string, want *batchKeys) (unit
 			out.UnprocessedKeys[name] = &rest
 			break
 		}
+
 		units += readUnits(whole.size(), want.ConsistentRead)
 		if whole != nil {
 			found[id] = part
 		}
 	}
+
 	items := make([]item, 0, len(found))
 	for _, id := range slices.SortedFunc(maps.Keys(found), compareHashes) {
 		items = append(items, found[id])
@@ -170,6 +177,7 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 	if total == 0 || total > maxBatchWrite || empty {
 		return nil, validation("1 validation error detected: Value '{...}' at 'requestItems' failed to satisfy constraint: Map value must satisfy constraint: [Member must have length less than or equal to %d, Member must have length greater than or equal to 1]", maxBatchWrite)
 	}
+
 	tables := slices.Sorted(maps.Keys(r.RequestItems))
 	var changes []change
 	seen := make(map[string]bool, total)
@@ -180,11 +188,13 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 			if err != nil {
 				return nil, err
 			}
+
 			id := c.table.itemID(c.key)
 			if seen[id] {
 				return nil, validation("Provided list of item keys contains duplicates")
 			}
 			seen[id] = true
+
 			if r.throttled && len(changes) > 0 {
 				unprocessed[name] = append(unprocessed[name], a)
 				continue
@@ -192,6 +202,7 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 			changes = append(changes, c)
 		}
 	}
+
 	write := make(map[string]float64)
 	for _, c := range changes { // cannot fail: the changes are validated and have no conditions
 		before, after, err := c.compute()
@@ -201,6 +212,7 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 		c.table.apply(c.key, after)
 		write[c.table.name] += writeUnits(before, after)
 	}
+
 	var out struct {
 		UnprocessedItems map[string][]batchAction
 		ConsumedCapacity []consumedCapacity `json:",omitempty"`

@@ -203,6 +203,7 @@ func checkCall(e callExpr) error {
 	if _, isPath := e.args[0].(pathExpr); f.needsPath && !isPath {
 		return validation("Operator or function requires a document path; operator or function: %s", e.function)
 	}
+
 	switch e.function {
 	case "begins_with":
 		if err := checkDistinct(e.function, e.args[0], e.args[1]); err != nil {

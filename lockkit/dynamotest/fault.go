@@ -185,6 +185,7 @@ func (f Fault) response(c call) *serviceError {
 	default:
 		return nil
 	}
+
 	if f.Code != "" {
 		e.code = f.Code
 	}

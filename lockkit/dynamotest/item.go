@@ -210,6 +210,7 @@ func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 	if err != nil {
 		return c, updateExpr{}, err
 	}
+
 	u, err := b.update(r.UpdateExpression)
 	if err != nil {
 		return c, u, err
@@ -217,6 +218,7 @@ func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 	if err := b.unused(); err != nil {
 		return c, u, err
 	}
+
 	c.key, err = r.Key.decodeKey(c.table)
 	if err != nil {
 		return c, u, err
@@ -226,6 +228,7 @@ func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 			return c, u, invalidParameter("Cannot update attribute %s. This attribute is part of the key", name)
 		}
 	}
+
 	c.next = func(old item) (item, error) {
 		switch {
 		case old == nil && u.onlyRemoves():
@@ -239,6 +242,7 @@ func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 		}
 		return updated, c.table.check(updated, updateTooLarge)
 	}
+
 	return c, u, nil
 }
 

@@ -184,6 +184,7 @@ func (k keySchema) checkCondition(e expr) (partition value, within keyRange, err
 	if err != nil {
 		return value{}, keyRange{}, err
 	}
+
 	seen := make(map[string]bool, 2)
 	for _, part := range parts {
 		name, operator, values, err := keyPart(part)
@@ -194,6 +195,7 @@ func (k keySchema) checkCondition(e expr) (partition value, within keyRange, err
 			return value{}, keyRange{}, validation("KeyConditionExpressions must only contain one condition per key")
 		}
 		seen[name] = true
+
 		attribute := k.partition
 		switch {
 		case name == k.partition.name:
@@ -211,10 +213,12 @@ func (k keySchema) checkCondition(e expr) (partition value, within keyRange, err
 			}
 			return value{}, keyRange{}, validation("Query condition missed key schema element: %s", missing)
 		}
+
 		if err := checkKeyValues(attribute, operator, values); err != nil {
 			return value{}, keyRange{}, err
 		}
 	}
+
 	if !seen[k.partition.name] {
 		return value{}, keyRange{}, validation("Query condition missed key schema element: %s", k.partition.name)
 	}
@@ -263,6 +267,7 @@ func keyPart(e expr) (name, operator string, values []value, err error) {
 		}
 		operator, operands = e.function, e.args
 	}
+
 	p, ok := operands[0].(pathExpr)
 	if !ok {
 		return "", "", nil, validation("Invalid condition in KeyConditionExpression: Multiple attribute values used in one condition")
@@ -270,6 +275,7 @@ func keyPart(e expr) (name, operator string, values []value, err error) {
 	if len(p.path) > 1 {
 		return "", "", nil, validation("KeyConditionExpressions cannot have conditions on nested attributes")
 	}
+
 	for _, o := range operands[1:] {
 		v, ok := o.(valueExpr)
 		if !ok {
@@ -277,6 +283,7 @@ func keyPart(e expr) (name, operator string, values []value, err error) {
 		}
 		values = append(values, v.value)
 	}
+
 	return p.path[0].name, operator, values, nil
 }
 

@@ -67,6 +67,7 @@ func (r *createTableRequest) run(db *DB) (any, error) {
 	if r.BillingMode != "PAY_PER_REQUEST" && r.ProvisionedThroughput == nil {
 		return nil, invalidParameter("ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is PROVISIONED")
 	}
+
 	key, err := r.key(r.KeySchema)
 	if err != nil {
 		return nil, err
@@ -78,6 +79,7 @@ func (r *createTableRequest) run(db *DB) (any, error) {
 	if err := r.checkDefinitions(t); err != nil {
 		return nil, err
 	}
+
 	if _, exists := db.tables[name]; exists {
 		return nil, newError(codeInUse, "Table already exists: %s", name)
 	}
@@ -176,6 +178,7 @@ func (r *createTableRequest) addIndex(t *table, x indexRequest, local bool, at s
 	if _, err := t.index(x.IndexName); err == nil {
 		return invalidParameter("Duplicate index name: %s", x.IndexName)
 	}
+
 	key, err := r.key(x.KeySchema)
 	if err != nil {
 		return err
@@ -183,6 +186,7 @@ func (r *createTableRequest) addIndex(t *table, x indexRequest, local bool, at s
 	if local && (key.partition != t.key.partition || !key.hasSort()) {
 		return invalidParameter("Index KeySchema does not have the same leading hash key as table KeySchema for index: %s", x.IndexName)
 	}
+
 	if x.Projection.ProjectionType == "" {
 		return invalidParameter("Unknown ProjectionType: null")
 	}
@@ -192,6 +196,7 @@ func (r *createTableRequest) addIndex(t *table, x indexRequest, local bool, at s
 	if (x.Projection.ProjectionType == "INCLUDE") != (len(x.Projection.NonKeyAttributes) > 0) {
 		return invalidParameter("ProjectionType is %s, but NonKeyAttributes is required for INCLUDE and not allowed for other types", x.Projection.ProjectionType)
 	}
+
 	t.indexes = append(t.indexes, &index{
 		name:    x.IndexName,
 		local:   local,

@@ -29,6 +29,7 @@ func (r *transactGetRequest) run(db *DB) (any, error) {
 	if err := checkActions(len(r.TransactItems)); err != nil {
 		return nil, err
 	}
+
 	var out struct {
 		Responses        []itemResponse
 		ConsumedCapacity []consumedCapacity `json:",omitempty"`
@@ -45,11 +46,13 @@ func (r *transactGetRequest) run(db *DB) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		id := t.itemID(key)
 		if seen[id] {
 			return nil, validation("Transaction request cannot include multiple operations on one item")
 		}
 		seen[id] = true
+
 		if len(part) == 0 {
 			part = nil // unlike GetItem, omit an item whose projection is empty
 		}
@@ -59,6 +62,7 @@ func (r *transactGetRequest) run(db *DB) (any, error) {
 		}
 		read[t.name] += 2 * readUnits(whole.size(), true)
 	}
+
 	out.ConsumedCapacity = r.reports(tables, read, nil)
 	return &out, nil
 }

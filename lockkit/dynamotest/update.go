@@ -18,6 +18,7 @@ func parseUpdate(source string) (expr, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var update updateExpr
 	seen := make(map[string]bool, 4)
 	for p.peek().kind != tokenEnd {
@@ -31,6 +32,7 @@ func parseUpdate(source string) (expr, error) {
 		}
 		seen[verb] = true
 		p.at++
+
 		for {
 			a, err := one()
 			if err != nil {
@@ -43,6 +45,7 @@ func parseUpdate(source string) (expr, error) {
 			}
 		}
 	}
+
 	return update, nil
 }
 
@@ -161,6 +164,7 @@ func applyUpdate(u updateExpr, old item) (item, error) {
 			edits = append(edits, e)
 		}
 	}
+
 	// Apply assignments first, by ascending index, so that new list elements are appended in
 	// order. Then apply removals by descending index, so that the remaining indexes stay valid.
 	slices.SortFunc(edits, func(a, b edit) int {
@@ -175,6 +179,7 @@ func applyUpdate(u updateExpr, old item) (item, error) {
 			return a.target.compare(b.target)
 		}
 	})
+
 	updated := old.clone()
 	for _, e := range edits {
 		if err := e.apply(updated); err != nil {

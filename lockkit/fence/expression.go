@@ -48,6 +48,7 @@ func endOfWord(update string, at int) int {
 func assigns(update, attribute string, names map[string]string) bool {
 	target := false
 	depth := 0
+
 	for at := 0; at < len(update); {
 		switch c := update[at]; {
 		case isWordChar(c):
@@ -59,6 +60,7 @@ func assigns(update, attribute string, names map[string]string) bool {
 				target = true
 				continue
 			}
+
 			if target {
 				top, _, _ := strings.Cut(word, ".")
 				if name, ok := names[top]; ok {
@@ -79,6 +81,7 @@ func assigns(update, attribute string, names map[string]string) bool {
 		}
 		at++
 	}
+
 	return false
 }
 

@@ -20,6 +20,7 @@ func errorType(err error) string {
 	case errors.Is(err, lockkit.ErrHeld):
 		return "held"
 	}
+
 	// Match API errors by interface to avoid importing the AWS SDK.
 	if api, ok := errors.AsType[interface {
 		error
@@ -27,12 +28,14 @@ func errorType(err error) string {
 	}](err); ok {
 		return api.ErrorCode()
 	}
+
 	if timeout, ok := errors.AsType[interface {
 		error
 		Timeout() bool
 	}](err); ok && timeout.Timeout() {
 		return "timeout"
 	}
+
 	canceled, ok := errors.AsType[interface {
 		error
 		CanceledError() bool
@@ -41,6 +44,7 @@ func errorType(err error) string {
 	if errors.Is(err, context.Canceled) || canceledInSDK {
 		return "canceled"
 	}
+
 	return innermost(err)
 }
 

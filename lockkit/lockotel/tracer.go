@@ -116,6 +116,7 @@ func (t *tracer) TraceStart(ctx context.Context, s lockkit.TraceStart) context.C
 func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 	span := trace.SpanFromContext(ctx)
 	defer span.End()
+
 	attributes := []attribute.KeyValue{keyTable.String(e.Table)}
 	failed := e.Err != nil && !e.Benign
 	switch e.Operation {
@@ -142,6 +143,7 @@ func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 		t.releases.Add(ctx, 1, metric.WithAttributes(attributes...))
 	default: // operations added to lockkit later get a span but no metric
 	}
+
 	if failed {
 		kind := errorType(e.Err)
 		span.SetAttributes(keyErrorType.String(kind))

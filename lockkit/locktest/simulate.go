@@ -28,6 +28,7 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	if lease < time.Millisecond {
 		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: invalid lease %s: must be at least 1ms", name, table, lease)
 	}
+
 	owner := rand.Text()
 	now := time.Now().UnixMilli()
 	w := newLockWrite()
@@ -46,10 +47,12 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	}
 	w.drop(lockkit.AttrUntil)
 	w.drop(lockkit.AttrRun)
+
 	attributes, err := w.send(ctx, client, table, name)
 	if err != nil {
 		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: %w", name, table, err)
 	}
+
 	fence, ok := attributes[lockkit.AttrFence].(*types.AttributeValueMemberN)
 	if !ok {
 		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: response has no numeric %s attribute", name, table, lockkit.AttrFence)

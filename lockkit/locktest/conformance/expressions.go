@@ -26,6 +26,7 @@ func arithmetic(ctx context.Context, b *checker) {
 			values: item{":base": n(base), ":one": n("1")},
 		}
 	}
+
 	for suffix, c := range map[string]struct{ base, first, second string }{
 		"time":    {"1796000000000", "1796000000001", "1796000000002"},
 		"float":   {"9007199254740992", "9007199254740993", "9007199254740994"},
@@ -38,6 +39,7 @@ func arithmetic(ctx context.Context, b *checker) {
 			b.wantStored(ctx, "the item", key, with(key, item{"fence": n(want)}))
 		}
 	}
+
 	// Package singleton uses nested if_not_exists calls to copy the run attribute to prev, and to
 	// leave prev unchanged if run is missing.
 	nested := expression{

@@ -97,12 +97,14 @@ type crash struct {
 // enumerate runs all crash points. It returns an error if the job fails without faults.
 func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World) error, opts ...Option) (Report, error) {
 	t.Helper()
+
 	switch {
 	case check == nil:
 		return Report{}, fmt.Errorf("singletontest: check of job %q is nil: pass a function that verifies the job's effects", spec.Name)
 	case program == nil:
 		return Report{}, fmt.Errorf("singletontest: program of job %q is nil: pass a function that returns the handler", spec.Name)
 	}
+
 	spec.After = "" // the job runs alone
 	c := crash{settings: newSettings(opts), spec: spec, program: program, check: check}
 	if c.first.IsZero() {
@@ -115,10 +117,12 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 		}
 		c.next = c.first.Add(interval)
 	}
+
 	r := Report{Job: spec.Name}
 	if !c.next.After(c.first) {
 		return r, fmt.Errorf("singletontest: invalid Ticks option: the next tick, %s, must be after the first, %s", c.next, c.first)
 	}
+
 	c.deliveries = maxDeliveries
 	undisturbed := c.world(t, 0, disturbance{name: "undisturbed"}, (*scenario).redeliver)
 	if undisturbed.point.Err != nil {
@@ -126,6 +130,7 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	}
 	r.Requests = undisturbed.requests
 	c.deliveries = undisturbed.deliveries
+
 	r.WithoutTick = c.world(t, 0, disturbance{name: withoutTick}, (*scenario).withoutTick).point
 	for _, d := range disturbances() {
 		for n := 1; ; n++ {
@@ -136,6 +141,7 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 			r.Points = append(r.Points, result.point)
 		}
 	}
+
 	return r, nil
 }
 
@@ -151,16 +157,19 @@ type worldResult struct {
 // followUp, which reports whether to run the user's check.
 func (c *crash) world(t *testing.T, n int, d disturbance, followUp func(*scenario) bool) worldResult {
 	t.Helper()
+
 	got := worldResult{point: Point{Number: n, Disturbance: d.name, kind: d}}
 	bubble(t, func(t *testing.T) {
 		t.Helper()
 		w := newWorld(t, c.settings)
 		defer w.end()
+
 		time.Sleep(time.Until(c.first))
 		c.completeEarlierTick(w)
 		if c.setup != nil {
 			c.setup(w)
 		}
+
 		w.plannedFault = plannedFault{at: n, faultKind: d.faultKind}
 		s := scenario{crash: c, w: w, d: d}
 		got.deliveries = s.deliverUntilCompleted()
@@ -169,6 +178,7 @@ func (c *crash) world(t *testing.T, n int, d disturbance, followUp func(*scenari
 		if c.between != nil && len(s.errs) == 0 {
 			s.completeNext()
 		}
+
 		needsCheck := len(s.errs) > 0 || followUp(&s)
 		synctest.Wait()
 		if needsCheck {
@@ -176,9 +186,11 @@ func (c *crash) world(t *testing.T, n int, d disturbance, followUp func(*scenari
 				s.fail("check: %w", err)
 			}
 		}
+
 		got.point.Story = s.log
 		got.point.Err = errors.Join(s.errs...)
 	})
+
 	return got
 }
 
@@ -216,6 +228,7 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 	if s.spec.FinishWithin > 0 {
 		return s.followChain(s.first)
 	}
+
 	// Allow one extra delivery for the fault.
 	limit := s.deliveries
 	due := s.first
@@ -223,6 +236,7 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 	if s.d.faultKind != noFault {
 		limit++
 	}
+
 	attempt := 0
 	var frozen []invocation
 	for deliveries < limit && (deliveries == 0 || s.w.Completed(s.spec.Name).Before(target)) {
@@ -257,18 +271,22 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 				limit = deliveries + s.deliveriesForBoth()
 			}
 		}
+
 		if deliveries < limit {
 			time.Sleep(pause)
 		}
 	}
+
 	if s.w.Completed(s.spec.Name).Before(target) {
 		s.fail("tick %s is not completed after %d deliveries", target.Format(time.RFC3339), deliveries)
 	}
+
 	for _, i := range frozen {
 		i.process.Thaw()
 		s.ended(i, <-i.ended)
 		synctest.Wait() // a handler may still be running after its run has ended
 	}
+
 	return deliveries
 }
 

@@ -37,7 +37,9 @@ const (
 // its upstream jobs have completed ticks in this World, and otherwise has no results.
 func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended {
 	w.T.Helper()
+
 	time.Sleep(time.Until(tick.Time))
+
 	invoke := func(tick events.Tick, delay time.Duration) Ended {
 		time.Sleep(delay)
 		ended := w.Process().Start(spec, program, tick)
@@ -50,6 +52,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 			return Ended{}
 		}
 	}
+
 	var results []Ended
 	d := w.newDriver(spec, tick.Time)
 	first := []events.Tick{tick}
@@ -62,6 +65,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	for _, tick := range first {
 		d.Add(func() Ended { return invoke(tick, 0) })
 	}
+
 	checks := time.NewTicker(overdue.WorkEvery)
 	defer checks.Stop()
 	d.Invoke = func(tick events.Tick) Ended { return invoke(tick, deliveryTime) }
@@ -72,6 +76,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 		}
 		return e.Result, nil
 	}
+
 	d.Idle = func() (bool, error) {
 		if spec.FinishWithin == 0 {
 			return false, nil
@@ -85,6 +90,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 		<-d.Checks
 		return true, nil
 	}
+
 	if err := d.Run(w.T.Context()); err != nil {
 		d.Log(err)
 	}
@@ -109,12 +115,14 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 	idle := 0
 	unfinished := func() bool { return s.w.Completed(s.spec.Name).Before(d.Missed) }
 	proceeds := func() bool { return unfinished() && deliveries < maxChain && idle <= maxDeliveries }
+
 	d.Serial = true
 	d.Ended = func(e Ended) (singleton.Result, error) { return e.Result, nil }
 	d.Invoke = func(tick events.Tick) Ended {
 		if !proceeds() {
 			return Ended{}
 		}
+
 		deliveries++
 		i := s.start(tick)
 		select {
@@ -126,6 +134,7 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 			return e
 		case <-i.process.halted:
 		}
+
 		switch v := i.process.panicked(); {
 		case v != nil:
 			s.note(i, Ended{Panic: v}.String())
@@ -142,6 +151,7 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 		}
 		return Ended{}
 	}
+
 	d.Idle = func() (bool, error) {
 		again := proceeds()
 		idle++
@@ -150,15 +160,18 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 		}
 		return again, nil
 	}
+
 	d.Add(func() Ended { return d.Invoke(At(target)) })
 	_ = d.Run(s.w.T.Context()) // the driver logs errors
 	if unfinished() {
 		s.fail("tick %s is not completed after %d deliveries", d.Missed.Format(time.RFC3339), deliveries)
 	}
+
 	for _, i := range frozen {
 		i.process.Thaw()
 		s.ended(i, <-i.ended)
 		synctest.Wait() // a handler may still be running after its run has ended
 	}
+
 	return deliveries
 }

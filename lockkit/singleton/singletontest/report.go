@@ -52,9 +52,11 @@ func (r Report) String() string {
 			b.WriteByte(',')
 		}
 	}
+
 	fmt.Fprintf(&b, "\n%-62s %6s %6s\n", "at each request", "points", "passed")
 	points, passed := 0, 0
 	line := func(name string, points, passed int) { fmt.Fprintf(&b, "%-62s %6d %6d\n", name, points, passed) }
+
 	for _, d := range disturbances() {
 		total, ok := 0, 0
 		for _, p := range r.Points {
@@ -70,11 +72,13 @@ func (r Report) String() string {
 		points += total
 		passed += ok
 	}
+
 	passedWithoutTick := 0
 	if r.WithoutTick.Err == nil {
 		passedWithoutTick = 1
 	}
 	line(withoutTick, 1, passedWithoutTick)
+
 	line("all", points+1, passed+passedWithoutTick)
 	return b.String()
 }

@@ -57,6 +57,7 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch x.process.w.nextFault(request) {
 	case diesBefore:
 		x.process.Kill()
@@ -81,6 +82,7 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 		return x.receive(req, resp, err)
 	default:
 	}
+
 	stale, err := x.process.waitThawed()
 	if err != nil {
 		return nil, err
@@ -90,6 +92,7 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 		resp, err := x.sendDetached(req)
 		return x.receive(req, resp, err)
 	}
+
 	resp, err := x.send(req)
 	return x.receive(req, resp, err)
 }
@@ -178,11 +181,13 @@ func dynamoRequest(req *http.Request) (Request, error) {
 	if req.Body == nil {
 		return r, nil
 	}
+
 	body, err := io.ReadAll(req.Body)
 	if err != nil {
 		return r, fmt.Errorf("singletontest: read the request %s: %w", operation, err)
 	}
 	req.Body = io.NopCloser(bytes.NewReader(body))
+
 	var in struct {
 		TableName     string
 		TransactItems []map[string]struct{ TableName string }
@@ -191,6 +196,7 @@ func dynamoRequest(req *http.Request) (Request, error) {
 	if err := json.Unmarshal(body, &in); err != nil {
 		return r, fmt.Errorf("singletontest: read the request %s: %w", operation, err)
 	}
+
 	var tables []string
 	add := func(table string) {
 		if table != "" && !slices.Contains(tables, table) {
@@ -206,6 +212,7 @@ func dynamoRequest(req *http.Request) (Request, error) {
 	for table := range in.RequestItems {
 		add(table)
 	}
+
 	slices.Sort(tables)
 	r.Target = strings.Join(tables, "+")
 	return r, nil
