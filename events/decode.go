@@ -185,6 +185,7 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 	if err := rejectUnknown(f, "tick", "force", "since", rerunField); err != nil {
 		return Tick{}, err
 	}
+
 	t := Tick{Source: KindManual}
 	if raw, ok := f["force"]; ok {
 		switch string(raw) {
@@ -195,6 +196,7 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 			return Tick{}, &InputError{Got: "force is " + describeValue(raw), Want: "true or false", Fix: "use an unquoted JSON boolean"}
 		}
 	}
+
 	if raw, ok := f[rerunField]; ok {
 		t.Rerun, _ = stringValue(raw)
 		if t.Rerun == "" {
@@ -202,6 +204,7 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 		}
 	}
 	t.Force = t.Force || t.retriesSkipped() // see Encode
+
 	var err error
 	if has(f, "tick") {
 		t.Time, err = decodeTime(f, "tick", now)
@@ -215,6 +218,7 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 	if err != nil {
 		return Tick{}, err
 	}
+
 	return t, nil
 }
 

@@ -87,6 +87,7 @@ func (t Tick) Check(now time.Time) error {
 	if err := t.checkPartition(); err != nil {
 		return err
 	}
+
 	switch t.Source {
 	case KindSchedule, KindRule, KindContinuation:
 		if t.Time.IsZero() {
@@ -102,9 +103,11 @@ func (t Tick) Check(now time.Time) error {
 	default:
 		return &InputError{Got: fmt.Sprintf("a tick of kind %s", quote(string(t.Source))), Want: fmt.Sprintf("%q, %q or %q", KindSchedule, KindRule, KindManual), Fix: "set Source"}
 	}
+
 	if t.Rerun != "" && (!t.Force || len(t.Rerun) > maxRerun || !utf8.ValidString(t.Rerun)) {
 		return &InputError{Got: "the rerun ID " + quote(t.Rerun), Want: fmt.Sprintf("at most %d bytes of UTF-8, and only in a forced run", maxRerun), Fix: "correct or omit " + rerunField}
 	}
+
 	if !t.Since.IsZero() {
 		if !t.Force {
 			return &InputError{Got: `"since" is set without "force"`, Want: `"since" only in a forced run, because other runs start at the last completed tick`, Fix: `omit "since", or add "force": true`}
@@ -119,6 +122,7 @@ func (t Tick) Check(now time.Time) error {
 			return err
 		}
 	}
+
 	if t.Time.IsZero() {
 		return nil
 	}
@@ -151,6 +155,7 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 	if err := t.Check(now); err != nil {
 		return nil, err
 	}
+
 	form := map[string]any{}
 	at := t.Time.UTC().Format(time.RFC3339Nano)
 	switch t.Source {
@@ -179,6 +184,7 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 			form[rerunField] = t.Rerun
 		}
 	}
+
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)
@@ -186,9 +192,11 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 		return nil, err
 	}
 	line := bytes.TrimSuffix(out.Bytes(), []byte("\n"))
+
 	// Decode the result to detect a missing ID or attempt number, which Check does not validate.
 	if _, err := Decode(line, now); err != nil {
 		return nil, err
 	}
+
 	return line, nil
 }

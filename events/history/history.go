@@ -93,10 +93,12 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 	if e.ID == "" || e.Detail == nil {
 		return false, errors.New("history: invalid event: ID and Detail are required; use an envelope from events.DecodeOutbound")
 	}
+
 	detail, err := events.EncodeDetail(e.Detail)
 	if err != nil {
 		return false, fmt.Errorf("history: %w", err)
 	}
+
 	h := e.Detail.About()
 	item := s.key(h.Job, sortKey(e))
 	item[attrKind] = attribute.String(e.Detail.DetailType())
@@ -105,6 +107,7 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 	if s.expiry != "" {
 		item[s.expiry] = attribute.Number(time.Now().Add(s.retention).Unix())
 	}
+
 	names := map[string]string{"#pk": s.partition}
 	condition := "attribute_not_exists(#pk)"
 	if outcome, ended := outcomeOf(e.Detail); ended {
@@ -112,6 +115,7 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 		condition += " OR attribute_not_exists(#outcome)"
 		names["#outcome"] = attrOutcome
 	}
+
 	_, err = s.client.PutItem(ctx, &dynamodb.PutItemInput{
 		TableName: aws.String(s.table), Item: item, ConditionExpression: aws.String(condition), ExpressionAttributeNames: names,
 	})
@@ -121,6 +125,7 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 	if err != nil {
 		return false, fmt.Errorf("history: store event %s (%s of job %q) in table %q: %w", e.ID, e.Detail.DetailType(), h.Job, s.table, err)
 	}
+
 	return true, nil
 }
 

@@ -179,14 +179,17 @@ func operations(leases []*heldLease, entries []Entry, lease time.Duration) (all 
 	add := func(kind string, l *heldLease, before int64, from, to time.Duration) {
 		all = append(all, porcupine.Operation{Input: operation{kind: kind, token: l.token, before: before}, Call: int64(from), Return: int64(max(from, to))})
 	}
+
 	applied := map[string]bool{}
 	for _, e := range entries {
 		applied[e.ID] = true
 	}
+
 	var before int64
 	for i, l := range leases {
 		add(acquires, l, before, l.begun, l.acquired.To)
 		before = l.token
+
 		end := time.Duration(math.MaxInt64) // for operations with no recorded end
 		if i+1 < len(leases) {
 			end = leases[i+1].acquired.To
@@ -199,6 +202,7 @@ func operations(leases []*heldLease, entries []Entry, lease time.Duration) (all 
 		default:
 			add(ends, l, 0, expired, end)
 		}
+
 		for _, w := range l.writes {
 			switch {
 			case w.outcome == Done:
@@ -210,5 +214,6 @@ func operations(leases []*heldLease, entries []Entry, lease time.Duration) (all 
 			}
 		}
 	}
+
 	return all
 }

@@ -46,6 +46,7 @@ func (h History) Stats() Stats {
 		default:
 		}
 	}
+
 	applied := map[string]int{}
 	for _, e := range h.Entries {
 		applied[e.ID]++
@@ -53,6 +54,7 @@ func (h History) Stats() Stats {
 			f.Duplicated++
 		}
 	}
+
 	for _, lock := range h.locks() {
 		var last *heldLease
 		for _, l := range h.leases(lock) {
@@ -65,6 +67,7 @@ func (h History) Stats() Stats {
 			last = l
 		}
 	}
+
 	return f
 }
 

@@ -140,6 +140,7 @@ func guessDuration(text string) (sum time.Duration, ok bool) {
 		"h": time.Hour, "hr": time.Hour, "hour": time.Hour, "m": time.Minute, "min": time.Minute, "minute": time.Minute,
 		"s": time.Second, "sec": time.Second, "second": time.Second, "ms": time.Millisecond,
 	}
+
 	rest := strings.ToLower(strings.ReplaceAll(text, " ", ""))
 	iso, isISO := strings.CutPrefix(rest, "p")
 	if !isISO && capitalM.MatchString(text) {
@@ -152,12 +153,14 @@ func guessDuration(text string) (sum time.Duration, ok bool) {
 		}
 		rest = date + clock
 	}
+
 	part := regexp.MustCompile(`^(\d{1,3}(?:\.\d+)?)([a-z]+)`)
 	for range 4 { // the limits keep the sum in range
 		match := part.FindStringSubmatch(rest)
 		if match == nil {
 			break
 		}
+
 		n, _ := strconv.ParseFloat(match[1], 64)
 		unit := cmp.Or(units[match[2]], units[strings.TrimSuffix(match[2], "s")])
 		if unit == 0 {
@@ -165,5 +168,6 @@ func guessDuration(text string) (sum time.Duration, ok bool) {
 		}
 		sum, rest = sum+time.Duration(n*float64(unit)), rest[len(match[0]):]
 	}
+
 	return sum, sum > 0 && rest == ""
 }

@@ -102,6 +102,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 	if err == nil && start != json.Delim('{') {
 		return errors.New("not an object")
 	}
+
 	var errs []error
 	seen := map[string]bool{}
 	for err == nil && d.More() {
@@ -113,6 +114,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		if err != nil {
 			break
 		}
+
 		name, _ := key.(string)
 		field, known := spec.Type().FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, name) })
 		switch {
@@ -127,6 +129,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		}
 		seen[field.Name] = true
 	}
+
 	if err == nil {
 		_, err = d.Token() // the closing brace
 	}
@@ -136,6 +139,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return errors.New("trailing data after the object")
 	}
+
 	return errors.Join(errs...)
 }
 

@@ -139,6 +139,7 @@ func (c cron) longest() time.Duration {
 			}
 		}
 	}
+
 	var longest time.Duration
 	var before time.Time
 	days := 0
@@ -147,6 +148,7 @@ func (c cron) longest() time.Duration {
 		if days > maxDays {
 			break
 		}
+
 		ahead := offset(date.Add(-day), c.location)
 		if ahead == offset(date.Add(day-ahead), c.location) { // no clock change on this day
 			first := date.Add(times[0] - ahead)
@@ -155,6 +157,7 @@ func (c cron) longest() time.Duration {
 			before = ends
 			continue
 		}
+
 		for _, t := range times {
 			if at, exists := firstAt(date.Add(t), c.location); exists {
 				longest = max(longest, since(before, at))
@@ -162,6 +165,7 @@ func (c cron) longest() time.Duration {
 			}
 		}
 	}
+
 	return longest
 }
 

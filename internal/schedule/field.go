@@ -46,6 +46,7 @@ func (f field) values(list string) ([]int, error) {
 func (f field) item(text string) ([]int, error) {
 	span, steps, stepped := strings.Cut(text, "/")
 	from, to, ranged := strings.Cut(span, "-")
+
 	first := f.min
 	last := f.max
 	step := 1
@@ -60,6 +61,7 @@ func (f field) item(text string) ([]int, error) {
 			}
 		}
 	}
+
 	if stepped {
 		longest := f.max
 		if span != "*" && f.name == minutes.name { // EventBridge accepts 0/60 as minutes, but rejects */60
@@ -70,6 +72,7 @@ func (f field) item(text string) ([]int, error) {
 			return nil, f.errorf("invalid step in %.40q: must be a number up to %d", text, f.max)
 		}
 	}
+
 	plainValue := !ranged && !stepped
 	if span != "*" && (plainValue || step == 0) {
 		last = first
@@ -81,6 +84,7 @@ func (f field) item(text string) ([]int, error) {
 	if last < first {
 		last += size
 	}
+
 	var all []int
 	for v := first; v <= last; v += max(step, 1) {
 		if v > f.max && !f.unbounded {
@@ -174,6 +178,7 @@ func dayOfMonth(item string) (dayRule, error) {
 		days, err := daysOfMonth.item(item)
 		return func(_ month, day int) bool { return slices.Contains(days, day) }, err
 	}
+
 	var n int
 	var err error
 	switch before, ok := strings.CutPrefix(back, "-"); {
@@ -187,6 +192,7 @@ func dayOfMonth(item string) (dayRule, error) {
 	case back != "":
 		err = daysOfMonth.errorf("invalid value %.40q: must be L, L-3 or LW", item)
 	}
+
 	return func(m month, day int) bool {
 		due := n
 		if fromLast {

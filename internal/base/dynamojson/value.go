@@ -92,6 +92,7 @@ func (v *Value) sdk(depth int) (types.AttributeValue, error) {
 	if err := v.Check(depth); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case v.S != nil:
 		return &types.AttributeValueMemberS{Value: *v.S}, nil

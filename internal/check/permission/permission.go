@@ -77,6 +77,7 @@ func For(p Parts) Policy {
 		}
 		return all
 	}
+
 	functions := each(func(j Job) string { return j.Function })
 	for _, f := range functions { // $LATEST, and $LATEST.PUBLISHED on Lambda Managed Instances
 		functions = append(functions, f+":$LATEST*")
@@ -88,10 +89,12 @@ func For(p Parts) Policy {
 		groups = append(groups, g+":*")
 	}
 	queues := append(each(func(j Job) string { return j.Failed }), each(func(j Job) string { return j.Undelivered })...)
+
 	var locks []string
 	for _, j := range p.Jobs {
 		locks = append(locks, "LOCK#"+j.Name)
 	}
+
 	all := []Statement{
 		{Why: "read the manifest", Action: []string{"ssm:GetParametersByPath"}, Resource: []string{p.Parameters}},
 		{Why: "read the settings of the lock table", Action: []string{"dynamodb:DescribeTable", "dynamodb:DescribeTimeToLive"}, Resource: []string{p.Table}},
@@ -120,6 +123,7 @@ func For(p Parts) Policy {
 			Action: []string{"logs:TestMetricFilter", "cloudwatch:GetMetricData", "cloudwatch:DescribeAlarms"}, Resource: []string{"*"},
 		},
 	}
+
 	policy := Policy{Version: "2012-10-17"}
 	for _, s := range append(all, forContinuations(p)...) {
 		s.Effect = "Allow"
@@ -128,6 +132,7 @@ func For(p Parts) Policy {
 			policy.Statement = append(policy.Statement, s)
 		}
 	}
+
 	return policy
 }
 

@@ -78,6 +78,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if a.ClockAhead != 0 {
 		w.Header().Set("Date", time.Now().Add(a.ClockAhead).UTC().Format(http.TimeFormat))
 	}
+
 	service, operation := a.route(r)
 	if a.Hang != "" && operation == a.Hang {
 		<-r.Context().Done()
@@ -86,6 +87,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !a.admit(w, r, service, operation) {
 		return
 	}
+
 	switch {
 	case service == "invoke":
 		a.invoke(w, r)
@@ -257,6 +259,7 @@ func (a *Account) read(operation string, r *http.Request) Object {
 	if r.Method == http.MethodPost && json.NewDecoder(r.Body).Decode(&in) != nil {
 		return nil
 	}
+
 	query := r.URL.Query()
 	function := strings.TrimSuffix(path.Base(path.Dir(r.URL.Path))+":"+query.Get("Qualifier"), ":")
 	switch operation {

@@ -54,6 +54,7 @@ func example(kind health.Kind) Example {
 	described := manifest.Job{Spec: job.Spec{Name: "report", Schedule: "cron(0 * * * ? *)", Timeout: time.Minute}, Function: "report"}
 	last := &control.Record{Tick: after, Started: after, Ended: after, Outcome: "completed"}
 	e := Example{Lock: control.State{Job: "report", Exists: true, Tick: after, Prev: last}}
+
 	switch kind {
 	case health.KindUnfinished:
 		e.Lock.Tick = Tick
@@ -71,6 +72,7 @@ func example(kind health.Kind) Example {
 		e.Lock.SkippedTotal = 1
 	default:
 	}
+
 	e.Job = catalog.FromManifest(described)
 	e.Watched = health.Watched(e.Job, history.Watched{}, e.Lock, before.Add(-time.Hour))
 	if kind == health.KindMissed {
@@ -79,5 +81,6 @@ func example(kind health.Kind) Example {
 		})
 		e.Evidence.Ledger = completion.Apply(health.EncodedLedger{}, e.Watched, health.Records{Lock: e.Lock}, after)
 	}
+
 	return e
 }
