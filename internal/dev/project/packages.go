@@ -101,6 +101,7 @@ func (l *loader) modulePackages(ctx context.Context) (found []goPackage, unread 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for _, p := range all {
 		known := l.builtFrom(p.ImportPath) != nil
 		switch {
@@ -118,6 +119,7 @@ func (l *loader) modulePackages(ctx context.Context) (found []goPackage, unread 
 			found = append(found, p)
 		}
 	}
+
 	if len(found) == 0 {
 		err := l.noJob()
 		for _, p := range unread {
@@ -125,6 +127,7 @@ func (l *loader) modulePackages(ctx context.Context) (found []goPackage, unread 
 		}
 		return nil, unread, err
 	}
+
 	return found, unread, nil
 }
 
@@ -137,12 +140,14 @@ func (l *loader) listPackages(ctx context.Context) ([]goPackage, error) {
 			return nil, fmt.Errorf("invalid package %q: must be a pattern such as ./... or a directory such as ./functions/report", p)
 		}
 	}
+
 	if _, err := exec.LookPath("go"); err != nil {
 		if err := checkInModule(); err != nil {
 			return nil, err
 		}
 		return nil, fmt.Errorf("building jobs requires Go (%w): install it from https://go.dev/dl", err)
 	}
+
 	all, err := goList(ctx, ".", "ImportPath,Name,Dir,Doc,Imports,Match,GoFiles,Module,Error", patterns)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -159,6 +164,7 @@ func (l *loader) listPackages(ctx context.Context) ([]goPackage, error) {
 		}
 		return nil, err
 	}
+
 	return all, nil
 }
 

@@ -156,6 +156,7 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 	if err != nil {
 		return Ran{}, err
 	}
+
 	since := b.since(ctx, s, tick)
 	saved := false // an invocation has stored a cursor for the rerun of this tick
 	for attempt := 1; ; attempt++ {
@@ -166,6 +167,7 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 				return Ran{}, err
 			}
 		}
+
 		tick = b.uncoveredEnd(s, since, tick)
 		if note := b.finished(s, since, tick); note != "" {
 			if note == coveredNote {
@@ -173,6 +175,7 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 			}
 			return Ran{Job: b.Job.Spec.Name, Tick: tick, Outcome: string(singleton.Completed), note: note}, nil
 		}
+
 		before := s
 		ran, err := b.invokeOnce(ctx, before, since, tick, saved)
 		if err != nil {
@@ -182,6 +185,7 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 			ran.followed = ran.followed || attempt > 1 // the result describes only the last invocation
 			return ran, nil
 		}
+
 		s, err = b.look(ctx)
 		if err != nil {
 			return ran, err
