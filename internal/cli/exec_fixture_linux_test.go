@@ -150,7 +150,8 @@ func (r *scriptRun) pressCtrlC() {
 
 func (r *scriptRun) loseLease() {
 	r.Helper()
-	r.want(exitOK, "--table locks release backup --force --yes --reason test")
+	args := strings.Fields("--table locks release backup --force --yes --reason test")
+	r.until("the release", func() bool { return r.solotick(args...) == exitOK }) // a concurrent heartbeat rejects it
 }
 
 // wantExit waits for solotick to exit.

@@ -170,7 +170,7 @@ func (p process) isExec() bool {
 	return isSolotick && slices.Contains(args, "exec")
 }
 
-// ownPipes returns the pipes that solotick has open, such as those of the user's pipeline.
+// ownPipes returns the pipes that solotick has open, including the user's pipeline.
 func ownPipes() (pipes []os.FileInfo) {
 	paths, _ := filepath.Glob("/proc/self/fd/*") // the pattern is a constant
 	for _, path := range paths {

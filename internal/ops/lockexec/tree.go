@@ -1,6 +1,6 @@
 package lockexec
 
-// tree is a command and those of its descendants that the system can find. It excludes daemons,
+// tree is a command and the descendants that the system can find. It excludes daemons,
 // which have called setsid. A tree is not safe for concurrent use.
 type tree interface {
 	// track records the current descendants, so that they can be found after their parents exit.
