@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/status"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -124,7 +125,7 @@ func TestJobIsNotPlainLock(t *testing.T) {
 		s.PassTicks(f, 1)
 		holdLock(s, lock)
 		wantJob(onTable + "why " + lock)
-		s.Want(exitOK, onTable+"release --force --reason gone "+lock, "unfinished interval.\n")
+		s.Want(exitOK, onTable+"release --force --reason gone "+lock, "unfinished interval. "+health.CoverageCaveat)
 	})
 }
 
