@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"log"
 	"os"
 	"time"
 
@@ -98,7 +97,7 @@ func ExampleItems() {
 func ExampleSQLPages() {
 	db, err := sql.Open("pgx", os.Getenv("DATABASE_URL")) // import _ "github.com/jackc/pgx/v5/stdlib"
 	if err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 
 	resetPage := func(ctx context.Context, tx *sql.Tx, after int64) (last int64, more bool, err error) {

@@ -51,7 +51,7 @@ func TestEveryHandlerRunsSequence(t *testing.T) {
 	for _, name := range withoutSequence {
 		untested[name]--
 	}
-	tests := read(t, "../*/*_test.go") + read(t, root+"functions/*/*_test.go") + read(t, root+"examples/*/*/*_test.go")
+	tests := read(t, "../*/*_test.go") + read(t, "*/*_test.go") + read(t, root+"functions/*/*_test.go") + read(t, root+"examples/*/*/*_test.go")
 	for _, comment := range sampleComment.FindAllStringSubmatch(tests, -1) {
 		untested[comment[1]]--
 	}
@@ -82,7 +82,7 @@ func findHandlers(t *testing.T) map[string]int {
 		}
 	}
 
-	for _, path := range files(t, "examples/*/*", "examples/*/*/*.go", "functions/*/*", "integration/samples/*", "internal/dev/starter/template/*") {
+	for _, path := range files(t, "examples/*/*", "examples/*/*/*.go", "functions/*/*", "integration/samples/*", "integration/samples/*/*.go", "internal/dev/starter/template/*") {
 		if !strings.Contains(path, "_test.go") && handlerSignature.MatchString(read(t, root+path)) {
 			handlers[path] = 1
 		}
