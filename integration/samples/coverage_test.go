@@ -40,7 +40,7 @@ var withoutSequence = []string{
 var (
 	handlerSignature = regexp.MustCompile(`(def|function) handler\(|\*(solotick|singleton)\.Run\b.*\) error \{|RunFromContext\(`)
 	namedHandler     = regexp.MustCompile(`(?m)^func \w+\(.*\*solotick\.Run\b`)
-	headingOrBlock   = regexp.MustCompile("(?ms)^#+ ([^\n]+)|^ *```(\\w*).*?```")
+	headingOrBlock   = regexp.MustCompile("(?ms)^#+ ([^\n]+)|^ *```.*?```")
 	linkedTestFile   = regexp.MustCompile(`integration/samples/\w+_test\.go`)
 	sampleComment    = regexp.MustCompile(`(?m)^// Sample: (\S+?)\.?$`)
 )
@@ -90,19 +90,14 @@ func findHandlers(t *testing.T) map[string]int {
 	return handlers
 }
 
-// handlerSections returns each section that has a handler, once for each language. A sample can have
-// several code blocks.
+// handlerSections returns the location of each code block that has a handler.
 func handlerSections(page, text string) (sections []string) {
 	section := page
-	seen := map[string]bool{}
 	for _, match := range headingOrBlock.FindAllStringSubmatch(text, -1) {
 		if heading := match[1]; heading != "" && strings.HasPrefix(page, "docs/") {
 			section = page + "#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-")
 		}
-
-		sample := section + " in " + match[2]
-		if handlerSignature.MatchString(match[0]) && !seen[sample] {
-			seen[sample] = true
+		if handlerSignature.MatchString(match[0]) {
 			sections = append(sections, section)
 		}
 	}
