@@ -11,13 +11,15 @@ const (
 	mask = "***"
 	// urlEnd holds the characters that end a URL in a message.
 	urlEnd = " \t\r\n\""
+	// jsonAmpersand is how Go's JSON encoder writes the & of a URL.
+	jsonAmpersand = `\u0026`
 )
 
 var (
 	// quotedWord matches a Go string literal or a shell word.
 	quotedWord = regexp.MustCompile(`^(?:"(?:\\.|[^"\\])*"|(?:'[^']*'|\\'|[^\s"'\\])+)`)
 	// port matches the text after a colon if the colon follows a host instead of a user name.
-	port = regexp.MustCompile(`^(?:\d*/|\d{2,5}[?#,;')])`)
+	port = regexp.MustCompile(`^\d{2,5}[/?#,;')]`)
 )
 
 // Mask replaces the passwords and secret query parameters of the URLs in text. It takes linear time.
@@ -36,7 +38,9 @@ func Mask(text string) string {
 		case ':':
 			start, end = findPassword(text[i:])
 		case '?', '&', ';':
-			start, end = findSecretValue(text[i:])
+			start, end = findSecretValue(text[i:], text[i:i+1])
+		case '\\':
+			start, end = findSecretValue(text[i:], jsonAmpersand)
 		}
 
 		if start < end {
@@ -51,7 +55,9 @@ func Mask(text string) string {
 
 // positionLength returns the length of the phrase with an item key or cursor that starts text, or 0.
 func positionLength(text string) int {
-	for _, phrase := range []string{`(item "`, `the key is "`, `the token is "`, `the cursor is "`, "--set-cursor "} {
+	for _, phrase := range []string{
+		`(item "`, `the key is "`, `the last key is "`, `the token is "`, `the cursor is "`, `invalid cursor "`, "--set-cursor ",
+	} {
 		if strings.HasPrefix(text, phrase) {
 			start := len(strings.TrimSuffix(phrase, `"`))
 			return start + len(quotedWord.FindString(text[start:]))
@@ -80,10 +86,15 @@ func findPassword(text string) (start, end int) {
 	return start, start + lastAt
 }
 
-// findSecretValue returns the bounds of the value if text starts with a separator and a secret parameter.
-func findSecretValue(text string) (start, end int) {
-	name := beforeAny(text[1:], urlEnd+"=?&;")
-	rest, hasValue := strings.CutPrefix(text[1+len(name):], "=")
+// findSecretValue returns the bounds of the value if text starts with the separator and a secret parameter.
+func findSecretValue(text, separator string) (start, end int) {
+	parameter, found := strings.CutPrefix(text, separator)
+	if !found {
+		return 0, 0
+	}
+
+	name := beforeAny(parameter, urlEnd+`=?&;\`)
+	rest, hasValue := strings.CutPrefix(parameter[len(name):], "=")
 	if !hasValue || !isSecret(name) {
 		return 0, 0
 	}

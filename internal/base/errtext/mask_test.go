@@ -19,6 +19,7 @@ var maskedTexts = []string{
 	"get https://a.test/?sig=***: refused (https://a.test/?a=1&amp;clientSecret=***)",
 	"jdbc:sqlserver://db:1433;user=me@corp;password=***",
 	"https://a.test/?next=https://me:***@b.test/",
+	`status 502: {"url":"https://a.test/?day=2\u0026api_key=***"}`,
 	`get /a?token=*** (item "/a?token=7")`,
 
 	"", "disk full", "é\xff", "why? key=7", "mail me@example.com at 10:30",
@@ -26,6 +27,7 @@ var maskedTexts = []string{
 	"ssh://git@example.com:22/a", "file:///C:/a@b", "['http://db:80','me@example.com']",
 	"/a?pageToken=7&next_token=8&sort_key=id&monkey=1&token=&tokens=9",
 	`repeated; the key is "a\"?key=7"`, `repeated; the token is "/a?token=7"`, `invalid; the cursor is "ftp://a:b@c"`,
+	`no items; the last key is "/a?key=7"`, `singleton: invalid cursor "/a?token=7": not JSON`,
 	`run: solotick progress a --set-cursor '{"after_item":"it'\''s /a?key=7"}' --reason ...`,
 	`run: solotick progress a --set-cursor ftp://a:b@c --reason ...`,
 }
@@ -51,7 +53,7 @@ func TestMaskReplacesOnlySecrets(t *testing.T) {
 }
 
 func TestMaskReplacesUnescapedPassword(t *testing.T) {
-	for _, password := range []string{"p@ss", "a/b+c=", "1#a?b", "a:b[c]'d", "12345", "pässword", "a&key=b"} {
+	for _, password := range []string{"p@ss", "a/b+c=", "/ab+c=", "7/b+c=", "1#a?b", "a:b[c]'d", "12345", "pässword", "a&key=b"} {
 		if got := Mask("postgres://app:" + password + "@db/shop"); got != "postgres://app:***@db/shop" {
 			t.Errorf("password %q: got %q", password, got)
 		}
@@ -78,7 +80,7 @@ func FuzzMask(f *testing.F) {
 
 // BenchmarkMask repeats fragments that each start a search. The throughput must not depend on the size.
 func BenchmarkMask(b *testing.B) {
-	for _, fragment := range []string{"a ", "://a:", "://a:b@", "?", "?a=", ";key=", ` (item "\`, " --set-cursor '"} {
+	for _, fragment := range []string{"a ", "://a:", "://a:b@", "?", "?a=", ";key=", `\u0026`, ` (item "\`, " --set-cursor '"} {
 		for _, size := range []int{1 << 16, 1 << 20} {
 			text := strings.Repeat(fragment, size/len(fragment))
 			b.Run(fmt.Sprintf("%q/%d", fragment, size), func(b *testing.B) {
