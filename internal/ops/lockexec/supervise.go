@@ -130,12 +130,15 @@ func (s *supervisor) waitForFilters() (unfinished []string) {
 		limit = min(limit, failureGrace)
 	}
 
-	began := time.Now()
+	lastActive := time.Now() // like the command, a filter can fork another filter as it exits
 	s.poll(limit, func() bool {
 		var starting bool
 		unfinished, starting = s.tree.filters()
-		undecided := starting && time.Since(began) < startTimeout
-		return len(unfinished) == 0 && !undecided
+		if len(unfinished) > 0 {
+			lastActive = time.Now()
+			return false
+		}
+		return !starting || time.Since(lastActive) >= startTimeout
 	})
 	return unfinished
 }
