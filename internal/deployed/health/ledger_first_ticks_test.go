@@ -22,7 +22,8 @@ func TestFirstPeriodEndsOnlyWithFirstCompletion(t *testing.T) {
 		"lost event and CatchUp": {firstPeriod{Since: since, CatchUp: time.Minute.Milliseconds()}, events.RunEnded{Since: tick.Add(-time.Minute)}, false},
 		"deleted lock":           {firstPeriod{Since: since, LatestEnd: earlier.UnixMilli()}, events.RunEnded{}, false},
 		"rerun of a later tick":  {firstPeriod{Since: since, LatestEnd: earlier.UnixMilli()}, events.RunEnded{Forced: true}, false},
-		"rerun after lost event": {firstPeriod{Since: since}, events.RunEnded{Forced: true}, false},
+		"rerun after lost event": {firstPeriod{Since: since}, events.RunEnded{Since: earlier, Forced: true}, false},
+		"forced first run":       {firstPeriod{Since: since}, events.RunEnded{Forced: true}, true},
 	} {
 		c.run.Tick = tick
 		c.run.Marked = true

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 
@@ -38,6 +39,20 @@ func TestForcedRerunAfterLostFirstEventsInventsNoMissedTicks(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Early releases of the CLI pass --force to the function even if no tick has completed.
+func TestForcedFirstRunListsTicksOfFailedDeployment(t *testing.T) {
+	f := &simulation.Function{Schedule: quarterCron, Crashes: true}
+	afterThreeTicks(t, f, func(s *simulation.Installation) {
+		repairDeployment(s, f)
+		payload, err := s.Job("report").Found.Payload(events.Tick{Time: nightMinute(30), Source: events.KindManual, Force: true})
+		s.Must(err)
+		s.Must(s.Invoke("report", payload).Err)
+		s.Until(nightMinute(55))
+
+		s.Want(exitFailed, "status report --check", "2 ticks were missed")
+	})
 }
 
 var waitPattern = regexp.MustCompile(`Wait until (\S+ \d\d:\d\d) UTC`)
