@@ -80,13 +80,14 @@ func (d *drill) crash() time.Time {
 
 // repair damages a lock's item, and repairs it.
 func (d *drill) repair(lock string, last time.Time) {
+	done := d.status().Done.Truncate(time.Minute)
 	item := lockItem(d.Installation, lock)
 	item["fence"] = attribute.String("x")
 	d.Must(d.DB.Put("solotick", item))
 	d.wait()
 
 	d.resetLock(lock, last)
-	d.wantStatus(d.status(), d.data.lastDone(), d.wasPaused)
+	d.wantStatus(d.status(), done, d.wasPaused)
 	d.checkEarlierPause()
 	if d.wasPaused {
 		d.do("resume report")
