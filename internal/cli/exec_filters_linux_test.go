@@ -16,6 +16,7 @@ func TestExecLetsFiltersFinish(t *testing.T) {
 		"archive":      {"seq 300000 | tee >(gzip >dump.gz) | sha256sum", `[ "$(gzip -dc dump.gz | tail -n 1)" = 300000 ]`},
 		"rename":       {"echo x > >(cat >t; sleep .2; mv t f)", "grep x f"},
 		"log":          {"exec > >(tee l); echo last", "grep last l"},
+		"background":   {"(sleep .3; echo x) | cat >f &", "grep x f"},
 		"named pipe":   {"mkfifo p; tee l <p & exec >p; echo last", "grep last l"},
 		"closed input": {"echo x > >(read -r x; exec <&-; : >closed; sleep .1; echo $x >f); ./await closed", "grep x f"},
 	} {
@@ -56,6 +57,22 @@ func TestExecKillsWatchdogWithoutWaiting(t *testing.T) {
 			r.wantDead("dog")
 			r.wantFile("fired", "")
 			r.wantFile("stderr", "")
+		})
+	}
+}
+
+// The watchdog inherits the filter's pipe, so the filter cannot finish while the watchdog lives.
+func TestExecKillsWatchdogThatBlocksFilter(t *testing.T) {
+	slow.SkipIfShort(t)
+	const script = "exec > >(tee log)\n(sleep 7200 & echo $! >dog.pid; wait; echo >fired) &\n./await dog.pid; echo last\n"
+	for name, ending := range map[string]string{"running": "", "canceled": "kill $!"} {
+		t.Run(name, func(t *testing.T) {
+			r := startScript(t, script+ending, scriptOptions{})
+
+			r.wantExit(0)
+			r.wantDead("dog")
+			r.wantFile("fired", "")
+			r.wantFile("log", "last\n")
 		})
 	}
 }

@@ -135,6 +135,7 @@ func (s *supervisor) waitForFilters() (unfinished []string) {
 		var starting bool
 		unfinished, starting = s.tree.filters()
 		if len(unfinished) > 0 {
+			s.tree.killWatchdogs() // they could fire during the wait, or keep a filter's pipe open
 			lastActive = time.Now()
 			return false
 		}

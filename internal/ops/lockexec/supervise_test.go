@@ -15,6 +15,8 @@ type chainedFilters struct {
 	began time.Time
 }
 
+func (chainedFilters) killWatchdogs() {}
+
 func (c chainedFilters) filters() (names []string, starting bool) {
 	switch elapsed := time.Since(c.began); {
 	case elapsed < 2*time.Second:

@@ -10,6 +10,8 @@ type tree interface {
 	// filters names the processes whose standard input is a pipe that the command created. If
 	// starting is true, a new process may still become a filter.
 	filters() (names []string, starting bool)
+	// killWatchdogs kills background jobs that are waiting in sleep. It may need several calls.
+	killWatchdogs()
 	// terminateUninterrupted sends SIGTERM to the processes that Ctrl-C does not reach.
 	terminateUninterrupted()
 	// terminate sends SIGTERM to the processes that have not received it yet.
@@ -24,5 +26,7 @@ type noSearch struct{}
 func (noSearch) track() {}
 
 func (noSearch) filters() (names []string, starting bool) { return nil, false }
+
+func (noSearch) killWatchdogs() {}
 
 func (noSearch) terminateUninterrupted() {}

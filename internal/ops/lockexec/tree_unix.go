@@ -204,6 +204,43 @@ func (t *procTree) isFilter(p process, all []process) bool {
 	return t.readers[p.identity]
 }
 
+func (t *procTree) killWatchdogs() {
+	all := t.withoutNested(t.search())
+
+	candidates := map[int]process{}
+	filters := map[int]bool{}
+	for _, p := range all {
+		switch {
+		case p.starting:
+			return // it may become a filter
+		case !t.isFilter(p, all):
+			candidates[p.pid] = p
+		case p.ignoresSIGINT:
+			return // it is part of a background pipeline, whose writer may be sleeping
+		default:
+			filters[p.pid] = true
+		}
+	}
+	addOffspring(all, filters)
+
+	// Kill only the oldest ancestor, because the death of sleep would fire a live watchdog.
+	for _, p := range candidates {
+		if p.name == "sleep" && !filters[p.pid] {
+			oldestAncestor(p, candidates).signal(syscall.SIGKILL)
+		}
+	}
+}
+
+// oldestAncestor follows p's parents through a set of processes. It returns p if the set lacks its parent.
+func oldestAncestor(p process, set map[int]process) process {
+	for range len(set) {
+		if parent, ok := set[p.parent]; ok {
+			p = parent
+		}
+	}
+	return p
+}
+
 func (t *procTree) kill() (survivors []string) {
 	all := t.freeze()
 
