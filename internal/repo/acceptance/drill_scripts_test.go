@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit"
@@ -70,12 +72,15 @@ func (s scriptTable) run(script string) string {
 func TestDrillResetRejectsChangedLockAndInvalidTick(t *testing.T) {
 	const failed = "ConditionalCheckFailed"
 	held := lockkit.Item{"rvn": attribute.String("1")}
+	paused := lockkit.Item{"paused": &types.AttributeValueMemberM{Value: lockkit.Item{"reason": attribute.String("incident")}}}
 	for name, c := range map[string]struct {
 		saved, later lockkit.Item
 		last, want   string
 	}{
 		"heartbeat":     {saved: held, later: lockkit.Item{"rvn": attribute.String("2")}, want: failed},
 		"first acquire": {later: held, want: failed},
+		"pause":         {later: paused, want: failed},
+		"resume":        {saved: paused, want: failed},
 		"higher token":  {later: lockkit.Item{"fence": attribute.Number(futureToken)}, want: failed},
 		"invalid tick":  {last: "LAST", want: "does not match format"},
 	} {
