@@ -128,7 +128,7 @@ func TestOutputAboutManyJobsQualifiesCoverageOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(s *simulation.Installation) {
 		var all []*simulation.Function
-		for _, name := range strings.Fields("a b c d e f") {
+		for name := range strings.FieldsSeq("a b c d e f") {
 			all = append(all, s.Deploy(&simulation.Function{Name: name, Schedule: simulation.Hourly, Runtime: simulation.GoStart, Fails: true}))
 		}
 		s.PassTicks(all[0], 1)

@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-var errWithPassword = errors.New("Command '['pg_dump', 'postgres://app:hunter2@db/shop']' returned non-zero exit status 1")
+var errWithPassword = errors.New("command '['pg_dump', 'postgres://app:hunter2@db/shop']' returned non-zero exit status 1")
 
 // broadcast returns the lock table's content, the alerts and the observer's log.
 func broadcast(s *simulation.Installation) string {

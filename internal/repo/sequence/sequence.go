@@ -98,7 +98,7 @@ func Run(s Sample) error {
 			if err := s.deliver(step.name, event); err != nil {
 				return fmt.Errorf("during %s: %w", step.name, err)
 			}
-			state.addTick(event.Time)
+			addTick(&state, event.Time)
 		}
 
 		state.Step = step.name
@@ -113,7 +113,7 @@ func Run(s Sample) error {
 	return nil
 }
 
-func (s *State) addTick(tick time.Time) {
+func addTick(s *State, tick time.Time) {
 	if i, found := slices.BinarySearchFunc(s.Ticks, tick, time.Time.Compare); !found {
 		s.Ticks = slices.Insert(s.Ticks, i, tick)
 	}

@@ -1,4 +1,4 @@
-package singletontest_test
+package singletontest_test //nolint:testableexamples // needs a *testing.T, so TestExample runs it
 
 import (
 	"context"
@@ -39,8 +39,6 @@ func checkQuota(w *singletontest.World) error {
 
 // This example is the body of a test. It checks a job's data after one tick, and after a fault at each
 // of the job's requests.
-//
-//nolint:testableexamples // needs a *testing.T, so TestExample runs it
 func Example() {
 	t := yourTest
 	spec := job.Spec{Name: "refill", Schedule: "rate(5 minutes)"}
