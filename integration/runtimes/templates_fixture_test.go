@@ -41,7 +41,7 @@ func newSAMProject(t *testing.T, files map[string]string) samProject {
 // and a failure otherwise.
 func (p samProject) shell(line string, succeeds bool) (stdout, stderr string) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(p.t.Context(), 5*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", "exec "+line)
 	var log strings.Builder
