@@ -148,7 +148,7 @@ func TestJobRoleHasLeastPrivilege(t *testing.T) {
 }
 
 func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
-	text, err := os.ReadFile("../../docs/deploy.md")
+	text, err := os.ReadFile("../../docs/permissions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 	copied, _, found := strings.Cut(rest, "```")
 	var document struct{ Statement []map[string]any }
 	if err := json.Unmarshal([]byte(copied), &document); err != nil || !found {
-		t.Fatalf("no policy in docs/deploy.md: %v", err)
+		t.Fatalf("no policy in docs/permissions.md: %v", err)
 	}
 	w := newWorld(t)
 	s := spec
@@ -174,7 +174,7 @@ func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(document.Statement, made) {
-		t.Errorf("policy in docs/deploy.md = %v\nwant the construct's policy %v", document.Statement, made)
+		t.Errorf("policy in docs/permissions.md = %v\nwant the construct's policy %v", document.Statement, made)
 	}
 }
 

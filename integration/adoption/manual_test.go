@@ -81,7 +81,7 @@ func TestManualSamples(t *testing.T) {
 	a.check(locktest.CreateTable(t.Context(), dynamodb.NewFromConfig(a.cfg), "reports", "id", ""))
 	a.commitFromJava()
 
-	a.shell(a.sample("guarantees.md", "commands: bypass", "FUNCTION", "billing"))
+	a.shell(a.sample("repairs.md", "commands: bypass", "FUNCTION", "billing"))
 	a.wantShell("aws lambda get-function-configuration --function-name billing | jq -r '.Environment.Variables | keys[]'", "SOLOTICK_INPUTS")
 }
 
@@ -104,7 +104,7 @@ func (a account) raiseTokens() {
 	a.shell(`aws dynamodb scan --table-name solotick | jq -c '.Items[] | select(.fence) | .fence.N = "1"' |
 		while read -r item; do aws dynamodb put-item --table-name solotick --item "$item" </dev/null; done`)
 	before := time.Now().Truncate(time.Second).UnixMilli()
-	a.shell(a.sample("operations.md", "commands: raise tokens", "TABLE", "solotick"))
+	a.shell(a.sample("repairs.md", "commands: raise tokens", "TABLE", "solotick"))
 	raised := `aws dynamodb scan --table-name solotick | jq '[.Items[] | select((.pk.S | contains(":billing#")) and .fence) | .fence.N | tonumber >= ` + strconv.FormatInt(before, 10) + `]' -c`
 	a.wantShell(raised, "[true,true]")
 	a.want(0, "run billing --yes")

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// These tests follow "Emergency bypass" in docs/guarantees.md.
+// These tests follow "Emergency bypass" in docs/repairs.md.
 const (
 	brokenTable = "SOLOTICK_LOCK_TABLE=missing"
 	noTable     = "SOLOTICK_LOCK_TABLE=" // as with the installation

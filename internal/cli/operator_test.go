@@ -350,9 +350,9 @@ func TestWhySuggestsManualRepairs(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.want(exitFailed, "why report", "lock item is invalid", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
-	page, err := os.ReadFile("../../docs/operations.md")
+	page, err := os.ReadFile("../../docs/repairs.md")
 	if err != nil || !strings.Contains(string(page), "\n## Repair a lock\n") {
-		t.Errorf("the section is missing from the operations guide: %v", err)
+		t.Errorf("the section is missing from the manual: %v", err)
 	}
 }
 

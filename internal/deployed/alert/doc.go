@@ -5,5 +5,5 @@
 //
 // An incident keeps the function tag that it was opened with, so all its events take the same route.
 //
-// docs/platform.md#alerts has the rules that users rely on, and docs/operations.md explains each alert.
+// docs/alerts.md has the rules that users rely on, and docs/operations.md explains each alert.
 package alert

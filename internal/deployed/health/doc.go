@@ -7,7 +7,7 @@
 // Package phase has the rules for a single lock, and package overdue has the rules for missed
 // ticks.
 //
-// docs/platform.md#when-a-job-pages and docs/guarantees.md#unfinished-work state the results for users.
+// docs/alerts.md#when-a-job-pages and docs/guarantees.md#unfinished-work state the results for users.
 //
 // # Topics
 //

@@ -17,7 +17,7 @@
 //   - A function sees only Lambda's variables and [Function.Env].
 //
 // The emulator has no layers, versions or aliases, and sends logs to the observer.
-// docs/local.md#differences-from-aws lists the other differences from Lambda.
+// docs/limits.md#differences-from-aws lists the other differences from Lambda.
 //
 // # Process cleanup
 //

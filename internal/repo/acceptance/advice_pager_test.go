@@ -44,7 +44,7 @@ func (i *incident) watchPager(cause string) pagerWatch {
 }
 
 // pageDeadline returns the time by which a lasting fault must have paged, according to "When a job pages" in
-// docs/platform.md.
+// docs/alerts.md.
 func (w pagerWatch) pageDeadline() time.Time {
 	const check = overdue.Every + time.Minute // a check starts within its minute
 	tick := w.firstTick

@@ -28,7 +28,7 @@ func (i *incident) noteRestarts() {
 	}
 }
 
-// repairLock follows docs/operations.md#repair-a-lock. A plain function must survive even a deletion.
+// repairLock follows docs/repairs.md#repair-a-lock. A plain function must survive even a deletion.
 func (i *incident) repairLock() {
 	if !i.plan.catchesUp() {
 		i.DeleteLock(i.job)

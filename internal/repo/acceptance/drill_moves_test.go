@@ -172,7 +172,7 @@ func (d *drill) recordWork() {
 	d.finishMove()
 }
 
-// bypass follows docs/guarantees.md#emergency-bypass, and lets a tick pass.
+// bypass follows docs/repairs.md#emergency-bypass, and lets a tick pass.
 func (d *drill) bypass() {
 	d.f.Bypass = true
 	if d.f.Runtime == simulation.GoWrap {

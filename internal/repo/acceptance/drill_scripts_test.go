@@ -146,7 +146,7 @@ func TestDrillReplaceTable(t *testing.T) {
 		t.Fatal("this test needs an emulator with backups: run make test-drills")
 	}
 	s := scriptTable{T: t, endpoint: os.Getenv("DYNAMODB_ENDPOINT")}
-	section := readSection(t, "operations.md", "Replace the table")
+	section := readSection(t, "repairs.md", "Replace the table")
 	step := map[string]string{}
 	for _, word := range []string{"list-backups", "create-backup", "delete-table", "restore-table-from-backup", "create-table", "update-time-to-live"} {
 		step[word] = section.next(word, placeholders{"TABLE": "solotick"})

@@ -102,7 +102,7 @@ func resetScripts(t *testing.T, lock, last string) (save, overwrite, file string
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "copy.json")
 	names := placeholders{"TABLE": "solotick", "NAME": lock, "COPY": file, "LAST": last}
-	s := readSection(t, "operations.md", "Reset a lock")
+	s := readSection(t, "repairs.md", "Reset a lock")
 	return s.next("get-item", names), s.next("put-item", names), file
 }
 
@@ -148,7 +148,7 @@ func (d *drill) locksWithToken(token int64) (locks []lockkit.Item) {
 
 func raiseScript(t *testing.T) string {
 	t.Helper()
-	return readSection(t, "operations.md", "Raise a fencing token").next("update-item", placeholders{"TABLE": "solotick"})
+	return readSection(t, "repairs.md", "Raise a fencing token").next("update-item", placeholders{"TABLE": "solotick"})
 }
 
 func (d *drill) raiseTokens() {
@@ -170,7 +170,7 @@ func (d *drill) restore(backup []lockkit.Item) {
 
 	d.Function("report").Crashes = true // like a reserved concurrency of 0
 	d.wait()
-	before := d.readStatus(readSection(d.T, "operations.md", "Restore the table").next("status", nil))
+	before := d.readStatus(readSection(d.T, "repairs.md", "Restore the table").next("status", nil))
 
 	d.replaceTable(backup)
 	d.raiseTokens()

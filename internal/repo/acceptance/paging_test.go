@@ -1,6 +1,6 @@
 package acceptance
 
-// This file tests "When a job pages" in docs/platform.md.
+// This file tests "When a job pages" in docs/alerts.md.
 
 import (
 	"context"
@@ -244,7 +244,7 @@ func TestPagesFollowTheDocumentedRule(t *testing.T) {
 func TestPagingExamplesOfManual(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	manual, err := os.ReadFile("../../../docs/platform.md")
+	manual, err := os.ReadFile("../../../docs/alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}

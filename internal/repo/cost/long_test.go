@@ -9,7 +9,7 @@ import (
 )
 
 // TestLargeScanTable calculates the documented cost of processing 100 million items, with the
-// assumptions in docs/long-jobs.md.
+// assumptions in docs/cost.md.
 func TestLargeScanTable(t *testing.T) {
 	const (
 		millions, pageSize, pageSeconds, memoryGB = 100.0, 99.0, 0.1, 0.25
@@ -26,5 +26,5 @@ func TestLargeScanTable(t *testing.T) {
 			partitions, (seconds+runs)/3600, runs*partitions, partitions*2*pageSize/pageSeconds,
 			items, pages*4*writeUnit, pages*pageSeconds*memoryGB*gbSecond, runs*partitions*continuation/1e6))
 	}
-	checkTableIn(t, "docs/long-jobs.md", "scan", "| Partitions | Total time | Invocations | Write units per second | Item read and write cost | Checkpoint cost | Lambda cost | Continuation cost |", rows...)
+	checkTable(t, "scan", "| Partitions | Total time | Invocations | Write units per second | Item read and write cost | Checkpoint cost | Lambda cost | Continuation cost |", rows...)
 }
