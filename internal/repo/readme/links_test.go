@@ -35,24 +35,37 @@ func anchors(markdown string) map[string]bool {
 }
 
 // Deployed alarms, observers, commands and projects keep printing the links of their release. Released package
-// documentation and clients also name pages.
+// documentation and clients also name pages. GitHub cannot redirect a file, so these pages cannot move.
+// If a section moves, leave its heading or a named anchor, with one link to the new place.
 func TestReleasedLinksResolve(t *testing.T) {
 	released := map[string]string{
 		"operations.md": `
 			alarm-blocked alarm-dead-letters alarm-failed alarm-history alarm-lost alarm-observer alarm-overdue alarm-undelivered
 			alert-bypasses-the-lock alert-closed alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
 			alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-off alert-overdue alert-recovered
-			alert-skipped-items alert-still-paused alert-test lock-table-outage repair-a-lock restore-the-table unblock-a-job`,
-		"architecture.md": "lock-item",
-		"deploy.md":       "permissions",
-		"guarantees.md":   "catch-up fencing triggers",
-		"install.md":      "add-a-function",
-		"jobs.md":         "policies",
-		"languages.md":    "fence-dynamodb-writes python-and-nodejs-clients run-api tests-and-bundlers",
-		"long-jobs.md":    "partitions",
-		"platform.md":     "permissions upgrade",
-		"template.md":     "named-jobs",
-		"testing.md":      "unit-tests",
+			alert-skipped-items alert-still-paused alert-test lock-table-outage pause-or-stop-a-job repair-a-lock rerun-a-tick
+			restore-the-table unblock-a-job web-ui`,
+		"architecture.md":  "lock-item",
+		"commands.md":      "",
+		"concepts.md":      "health",
+		"configuration.md": "",
+		"deploy.md":        "deploy-a-go-job-with-typescript-or-sam get-the-library permissions",
+		"election.md":      "",
+		"fencing.md":       "",
+		"guarantees.md":    "catch-up fencing triggers",
+		"install.md":       "add-a-function",
+		"jobs.md":          "kinds-of-handler policies",
+		"languages.md":     "fence-dynamodb-writes python-and-nodejs-clients run-api tests-and-bundlers",
+		"limits.md":        "check exec progress run",
+		"local.md":         "",
+		"lock.md":          "",
+		"long-jobs.md":     "partitions",
+		"moves.md":         "record-work-done-without-the-lock",
+		"platform.md":      "permissions upgrade",
+		"recipes.md":       "",
+		"template.md":      "named-jobs",
+		"testing.md":       "unit-tests",
+		"verify.md":        "",
 	}
 	for name, want := range released {
 		found := anchors(readAll(t, "docs/"+name))
