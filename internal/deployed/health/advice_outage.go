@@ -112,7 +112,7 @@ func (o Outage) runStep(text string, remedy Remedy) Step {
 
 // warnings returns the text that introduces the command for some ticks.
 func (o Outage) warnings(m MissedTicks) string {
-	text := "Running " + m.object() + " " + NeedsEventTime + ":"
+	text := "Running " + m.Object() + " " + NeedsEventTime + ":"
 	if o.mayHaveRun {
 		text = "Check the log first, because the command repeats any work that ran without a record. " + text
 	}

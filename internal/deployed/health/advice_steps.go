@@ -44,9 +44,9 @@ func (e Entry) Steps(job string) (steps []Step) {
 	case NoAction:
 		// There is no command, but a closure may follow.
 	case ResumeTick:
-		add(e.Advice(), "resume", nil)
+		add(e.Advice().String(), "resume", nil)
 	default:
-		add(e.Advice(), "run", e.Remedy.Flags())
+		add(e.Advice().String(), "run", e.Remedy.Flags())
 	}
 	if !e.Closable {
 		return steps

@@ -179,55 +179,82 @@ func countItems(n int) string {
 	return fmt.Sprint(n, " items")
 }
 
-// Advice returns the sentences that introduce the remedy's command. They cover every prerequisite
-// except [EndPause], which needs a separate command. The result is empty for [NoAction].
-func (e Entry) Advice() string {
+// Advice is the text before a remedy's command, as whole sentences. The last sentence introduces the command, and
+// ends with a colon. The others are caveats, which a report need not repeat.
+type Advice []string
+
+// String joins the sentences.
+func (a Advice) String() string { return strings.Join(a, " ") }
+
+// Caveats returns the sentences before the introduction. The advice must not be empty.
+func (a Advice) Caveats() []string { return a[:len(a)-1] }
+
+// Introduction returns the sentence before the command. The advice must not be empty.
+func (a Advice) Introduction() string { return a[len(a)-1] }
+
+// Advice covers every prerequisite of the remedy except [EndPause], which needs a separate command. The result is
+// empty for [NoAction].
+func (e Entry) Advice() (advice Advice) {
 	if e.Remedy.Action == NoAction {
-		return ""
+		return nil
 	}
-	var sentences []string
+
 	if e.Remedy.Requires(CheckLog) {
-		sentences = append(sentences, CheckLogFirst)
+		advice = append(advice, CheckLogFirst)
 	}
 	if e.Remedy.Requires(RerunUpstream) {
-		sentences = append(sentences, "First rerun any gap of the upstream jobs.")
+		advice = append(advice, "First rerun any gap of the upstream jobs.")
 	}
-	return strings.Join(append(sentences, e.adviceOfKind()), " ")
+	return append(advice, e.adviceOfKind()...)
 }
 
-// adviceOfKind returns the part of the advice that depends on the entry's kind. It ends with a colon, because
-// the command follows.
-func (e Entry) adviceOfKind() string {
+// adviceOfKind returns the part of the advice that depends on the entry's kind.
+func (e Entry) adviceOfKind() Advice {
 	switch e.Kind {
 	case KindUnfinished:
 		if e.Remedy.Requires(FixCause) {
-			return "After you fix the cause, run it again:"
+			return Advice{"After you fix the cause, run it again:"}
 		}
-		return "To run it now:"
+		return Advice{"To run it now:"}
 	case KindMissed:
-		return "Later runs do not cover a missed tick. A rerun " + NeedsEventTime + ". To rerun " + e.Missed.object() + ":"
+		return Advice{"Later runs do not cover a missed tick.", "A rerun " + NeedsEventTime + ".", "To rerun " + e.Missed.Object() + ":"}
 	case KindWorkLeft:
 		if e.Undone.Skipped {
-			return e.workLeftRerun()
+			return Advice{e.workLeftRerun()}
 		}
-		return "The likely cause is a swallowed exception, a cached response or an early return. " +
-			"Run a guard that returns early only if the cursor is empty. The same applies to code that resets stored results. " + e.workLeftRerun()
+		return Advice{
+			"The likely cause is a swallowed exception, a cached response or an early return.",
+			"Run a guard that returns early only if the cursor is empty.",
+			"The same applies to code that resets stored results.",
+			e.workLeftRerun(),
+		}
 	case KindGap:
-		return "This run covers the missing time, and repeats any work already done in it:"
+		return Advice{"This run covers the missing time, and repeats any work already done in it:"}
 	case KindIgnoredError:
-		if e.Ignored.AfterCommit && isSecondCommit(e.Ignored.Err) {
-			return "The handler called Commit twice, or after its loop on a layer or library that is too old for that, so the code after the call did not run. " +
-				"First remove that call, or deploy the function with this version of solotick. This rerun repeats the whole tick:"
-		}
-		if e.Ignored.AfterCommit {
-			return "Code after Commit is not retried, so move it before Commit. This rerun repeats the whole tick:"
-		}
-		return "Later pages did not run, unless the handler started the loop again, which repeats pages. " +
-			"To end a loop early on purpose, call Commit after it. Otherwise return the error. This rerun repeats the pages already written:"
+		return e.ignoredErrorAdvice()
 	case KindSkippedItems:
-		return "After you fix the cause, " + e.skipsRerun()
+		return e.skipsAdvice()
 	default:
-		return ""
+		return nil
+	}
+}
+
+func (e Entry) ignoredErrorAdvice() Advice {
+	switch {
+	case e.Ignored.AfterCommit && isSecondCommit(e.Ignored.Err):
+		return Advice{
+			"The handler called Commit twice, or after its loop on a layer or library that is too old for that, so the code after the call did not run.",
+			"First remove that call, or deploy the function with this version of solotick.",
+			"This rerun repeats the whole tick:",
+		}
+	case e.Ignored.AfterCommit:
+		return Advice{"Code after Commit is not retried, so move it before Commit.", "This rerun repeats the whole tick:"}
+	}
+	return Advice{
+		"Later pages did not run, unless the handler started the loop again, which repeats pages.",
+		"To end a loop early on purpose, call Commit after it.",
+		"Otherwise return the error.",
+		"This rerun repeats the pages already written:",
 	}
 }
 
@@ -248,15 +275,24 @@ func (e Entry) workLeftRerun() string {
 	return "This rerun does only the rest, and repeats no pages:"
 }
 
-// skipsRerun completes the sentence that introduces the remedy for skipped items.
-func (e Entry) skipsRerun() string {
+func (e Entry) skipsAdvice() Advice {
+	const fixFirst = "After you fix the cause, "
 	switch {
 	case e.Remedy.Repeats:
-		return "rerun the whole tick. That repeats its other items, and those that --skipped has retried get different idempotency keys:"
+		return Advice{
+			fixFirst + "rerun the whole tick.",
+			"That repeats its other items, and those that --skipped has retried get different idempotency keys:",
+		}
 	case e.Count > 1:
-		return "retry the newest tick's skipped items. Retry an earlier tick only if its work differs, because each tick has its own idempotency keys:"
+		return Advice{
+			fixFirst + "retry the newest tick's skipped items.",
+			"Retry an earlier tick only if its work differs, because each tick has its own idempotency keys:",
+		}
 	case e.mayBeHandled():
-		return "retry only the skipped items. If a later tick or its retry has handled them, do that only if this tick's work differs, because each tick has its own idempotency keys:"
+		return Advice{
+			fixFirst + "retry only the skipped items.",
+			"If a later tick or its retry has handled them, do that only if this tick's work differs, because each tick has its own idempotency keys:",
+		}
 	}
-	return "retry only the skipped items:"
+	return Advice{fixFirst + "retry only the skipped items:"}
 }

@@ -14,7 +14,7 @@ func TestAdviceNamesOldLayerForCommitAfterLoop(t *testing.T) {
 		"ConnectionError: the chat webhook timed out":                                                                          false,
 	} {
 		e := Entry{Kind: KindIgnoredError, Ignored: control.IgnoredError{AfterCommit: true, Err: message}, Remedy: Remedy{Action: ForceTick}}
-		if advice := e.Advice(); strings.Contains(advice, "too old") != names {
+		if advice := e.Advice().String(); strings.Contains(advice, "too old") != names {
 			t.Errorf("%s: got the advice %q", message, advice)
 		}
 	}

@@ -53,7 +53,7 @@ func (l List) Notices() []Notice {
 // missed ticks, work left, a gap or an ignored error.
 func (e Entry) Notice() Notice {
 	kinds := map[Kind]NoticeKind{KindMissed: NotRun, KindWorkLeft: WorkLeft, KindGap: DroppedData, KindIgnoredError: IgnoredError}
-	return Notice{Kind: kinds[e.Kind], Tick: e.Last, At: e.At, Text: e.Text(), Since: e.Since, Advice: e.Advice(), Flags: e.Remedy.Flags()}
+	return Notice{Kind: kinds[e.Kind], Tick: e.Last, At: e.At, Text: e.Text(), Since: e.Since, Advice: e.Advice().String(), Flags: e.Remedy.Flags()}
 }
 
 // Dropped describes the gap of a job with After, if its CatchUp limit may have caused that gap. The lock item

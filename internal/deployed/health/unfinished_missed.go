@@ -353,8 +353,8 @@ func (m MissedTicks) SpanWith(format func(time.Time) string) string {
 	return format(m.First) + " to " + format(m.Last)
 }
 
-// object names the ticks of the remedy in a sentence.
-func (m MissedTicks) object() string {
+// Object names the ticks that one command reruns, as the object of a verb: for example "it" or "them".
+func (m MissedTicks) Object() string {
 	switch {
 	case m.Count == 1:
 		return "it"

@@ -172,7 +172,7 @@ func TestCheckClose(t *testing.T) {
 func TestEveryKindHasTextRemedyAndClosure(t *testing.T) {
 	for _, example := range unfinished.Examples(t) {
 		e, r := example.Entry, example.Report
-		if e.Label() == "" || e.Text() == "" || e.Advice() == "" || len(e.Steps("report")) == 0 || nothingToDo(r) {
+		if e.Label() == "" || e.Text() == "" || e.Advice().String() == "" || len(e.Steps("report")) == 0 || nothingToDo(r) {
 			t.Errorf("kind %d lacks a label, a text or a remedy: %+v", e.Kind, e)
 		}
 		example.Evidence.Closures = health.Closures{{First: e.First, Last: e.Last, At: unfinished.Now}}

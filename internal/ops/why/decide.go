@@ -224,7 +224,7 @@ func laterFailure(f *Facts, tick *finding) *finding {
 	run := f.State.Prev
 	return &finding{
 		reason: tick.reason, text: text, says: lastRunFailed | wholeError,
-		next: repeatRun(f.forRun(run)).introduce(logHint(f, run.LogStream) + fixAndRerun),
+		next: withLogHint(f, run.LogStream, repeatRun(f.forRun(run)).introduce(fixAndRerun)),
 	}
 }
 

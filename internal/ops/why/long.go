@@ -124,7 +124,7 @@ func failedAttempt(f *Facts) *finding {
 	lock := worst.State
 	found := &finding{also: movePartitionCursor(f, worst.Partition)}
 
-	var failure, log string
+	var failure, stream string
 	failed := health.Failed(lock, f.Now)
 	switch {
 	case f.Dead && f.State.Held(): // the holder's crash is confirmed
@@ -140,7 +140,7 @@ func failedAttempt(f *Facts) *finding {
 		found.reason = Reason(run.Outcome)
 		found.says = wholeError
 		failure = show.Failure(lock, f.Now)
-		log = logHint(f, run.LogStream)
+		stream = run.LogStream
 	case worst.Stuck(f.Now): // it was invoked repeatedly, and no run has started
 		found.reason = NoTrace
 		failure = fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", worst.Attempts)
@@ -161,7 +161,7 @@ func failedAttempt(f *Facts) *finding {
 	}
 
 	found.text = subject + " " + failure + "."
-	found.next = f.command("resume").introduce(log + retry)
+	found.next = withLogHint(f, stream, f.command("resume").introduce(retry))
 	return found
 }
 

@@ -118,7 +118,12 @@ func entrySteps(f *Facts, entry health.Entry) (steps []Step) {
 		if command.effect == runs && !f.hasFunction() { // only a stack names the function to invoke
 			command.line += " # with --stack instead of --table"
 		}
-		steps = append(steps, Step{Text: step.Text, Command: command, covers: isRemedy && entry.Kind == health.KindGap})
+		steps = append(steps, Step{
+			Text:      step.Text,
+			Command:   command,
+			covers:    isRemedy && entry.Kind == health.KindGap,
+			checksLog: isRemedy && entry.Remedy.Requires(health.CheckLog),
+		})
 	}
 	return steps
 }
