@@ -8,8 +8,9 @@
 //
 // # Everyday API
 //
-//   - [New] and the With options create a [LockTable]. In a Lambda function, use [NewFromEnv]
-//     and [WithClockExpiry].
+//   - [New] and the With options create a [LockTable]. In a Lambda function, pass
+//     [WithAdaptivePolling] and [WithClockExpiry]. [NewFromEnv] reads the table's settings from
+//     environment variables.
 //   - [LockTable.Acquire] waits for a lock, and [LockTable.TryAcquire] does not. With
 //     [GiveUpWhenAlive], Acquire returns [ErrHeld] instead of waiting for a live holder.
 //   - [Lease.Write] writes only while the lease holds the lock. [Lease.Context] stops your work if
@@ -51,6 +52,9 @@
 //   - A global table must be written in only one Region.
 //   - An acquire request that arrives after its timeout can block a free lock for one lease.
 //   - Clocks must run at about the same rate.
+//   - Each concurrent renewal needs a connection, so thousands of leases in one process can exceed
+//     Lambda's limit of 1,024 file descriptors.
+//   - On an overloaded machine, renewals are late and leases expire.
 //
 // Do not use this package for short idempotent work, for failover in under a second, or for
 // consensus on data. If you already run Kubernetes, etcd or Consul, their leases work as well.

@@ -20,8 +20,9 @@ import (
 // [WithAdaptivePolling], logs to [slog.Default], and labels leases with the function's log stream.
 // The options override the variables and these defaults.
 //
-// In a job that uses the installation, call [New] instead. Setting SOLOTICK_LOCK_TABLE there moves
-// the job's own lock, so completed ticks can run again and alerts stop.
+// A job in a project stack already has these variables, so it can call NewFromEnv. In a job that
+// uses the installation, call [New] instead. Setting SOLOTICK_LOCK_TABLE there moves the job's own
+// lock, so completed ticks can run again and alerts stop.
 //
 // If a resource stores a lock's tokens, acquire that lock with [WithoutTTL].
 func NewFromEnv(client Client, opts ...Option) (*LockTable, error) {

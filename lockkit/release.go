@@ -11,8 +11,9 @@ import (
 // protected work first: another process may acquire the lock before Done is closed.
 //
 // Release works even if ctx is canceled or its deadline has passed. It takes at most five
-// seconds, and also honors a deadline that is still in the future. After Release has freed the
-// lock or found it lost, repeated calls return the same result.
+// seconds, and also honors a deadline that is still in the future. To allow all five seconds, pass
+// [context.WithoutCancel] of ctx. After Release has freed the lock or found it lost, repeated calls
+// return the same result.
 //
 // Releasing an expired lease succeeds unless the lock was taken over or deleted, in which case
 // the error is an [EndedError]. If the request times out, the lock becomes available after one

@@ -26,8 +26,9 @@
 // partition key is "LOCK#" plus the job name. It can also write to its log group, dead-letter
 // queue and event bus. Grant access to your data on [SingletonJob.Function].
 //
-// A function that uses package lockkit directly needs [LockTable.Environment], and either
-// [LockTable.GrantLock] or [LockTable.GrantLockPrefix].
+// A function that uses package lockkit directly needs the table's name, and either
+// [LockTable.GrantLock] or [LockTable.GrantLockPrefix]. If it calls lockkit.NewFromEnv, give it
+// [LockTable.Environment].
 //
 // For a job with FinishWithin, the observer can invoke the function, update its lock item, and read
 // its schedule and the manifest. It sees changed settings within a minute. With Partitions, both roles

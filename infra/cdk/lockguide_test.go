@@ -17,7 +17,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/infra/cdk"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/readme"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -39,7 +38,11 @@ type guideResource struct {
 
 // The guide's function runs with only the tables and variables of the guide's stack.
 func TestLockGuideFunction(t *testing.T) {
-	function := readme.Build(t, "../..", readme.Block(t, lockGuide, "file: credit/main.go"))
+	source, err := os.ReadFile("../../examples/go-job/credit/main.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	function := readme.Build(t, "../..", string(source))
 	resources := synthesizeLockGuide(t, function)
 
 	// Each table gets its logical ID as its name.
@@ -62,7 +65,7 @@ func TestLockGuideFunction(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	locks, shop := env["SOLOTICK_LOCK_TABLE"], env["SHOP_TABLE"]
+	locks, shop := env["CUSTOMER_LOCK_TABLE"], env["SHOP_TABLE"]
 
 	t.Run("permissions", func(t *testing.T) {
 		w := &world{T: t}
@@ -102,21 +105,6 @@ func TestLockGuideFunction(t *testing.T) {
 		}
 		if ttl := resources[locks].Properties.TimeToLiveSpecification.AttributeName; lock[ttl] == nil {
 			t.Errorf("the lock lacks the table's TTL attribute %q", ttl)
-		}
-	})
-
-	t.Run("existing table without a sort key", func(t *testing.T) {
-		existing, err := cdk.LockTableFromName(newWorld(t).stack, "Existing", &cdk.ExistingTable{Name: "existing", PartitionKey: "id"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := dynamotest.CreateTable(t.Context(), db.Client(), "existing", "id", ""); err != nil {
-			t.Fatal(err)
-		}
-		env := existing.Environment()
-		env["SHOP_TABLE"] = shop
-		if got := credit(t, function, db, env, "bob", 1); got[0] != "5" {
-			t.Errorf("balance = %s, want 5", got[0])
 		}
 	})
 }

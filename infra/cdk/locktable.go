@@ -150,7 +150,8 @@ func (t *LockTable) Environment() map[string]string {
 }
 
 // GrantLock lets a role acquire, renew, release and check one lock, and nothing else in the
-// table. A job's lock has the job's name.
+// table. A job's lock has the job's name. If the table has a customer managed key, the role can
+// also use that key.
 //
 // The name must be exact, so a name with * or ? causes a warning at synthesis. For a group of
 // locks, use [LockTable.GrantLockPrefix].

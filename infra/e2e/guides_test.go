@@ -156,15 +156,15 @@ func guideFiles(t *testing.T) map[string]string {
 	for page, paths := range map[string][]string{
 		frontPage:                  {"refill/main.go"},
 		deployGuide:                {"jobs/jobs.go", "infra/jobs.go"},
-		lockGuide:                  {"credit/main.go", "localdb/main.go", "infra/main.go"},
-		root + "/docs/election.md": {"sweeper/main.go"},
+		lockGuide:                  {"infra/main.go"},
+		root + "/docs/election.md": {"localdb/main.go", "sweeper/main.go"},
 	} {
 		for _, path := range paths {
 			files[path] = readme.Block(t, page, "file: "+path)
 		}
 	}
 
-	files["anylock/main.go"] = strings.Replace(files["credit/main.go"], `"customer/"+`, "", 1)
+	files["anylock/main.go"] = strings.Replace(string(read(t, "examples/go-job/credit/main.go")), `"customer/"+`, "", 1)
 
 	// The deployment guide describes these edits in its text.
 	_, settings, _ := strings.Cut(files["jobs/jobs.go"], "var Refill = ")

@@ -14,7 +14,6 @@ const root = "../../"
 var withoutSequence = []string{
 	// These handlers only log or return a message.
 	"docs/first-function.md#write-the-function",
-	"docs/getting-started.md#kill-the-job",
 	"examples/image/app.py",
 	"internal/dev/starter/template/function.go.tmpl",
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
@@ -17,7 +18,7 @@ import (
 
 var (
 	refillSpec = job.Spec{Name: "refill", Schedule: "rate(1 hour)"}
-	quotaKey   = solotick.Key{"pk": &types.AttributeValueMemberS{Value: "quota"}}
+	guideSpec  = job.Spec{Name: "refill", Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin", FinishWithin: time.Hour}
 	withShop   = singletontest.Setup(func(w *singletontest.World) { w.CreateTable("shop", "pk", "") })
 )
 
@@ -34,6 +35,22 @@ func refill(*singletontest.Process) singleton.Work {
 	}
 }
 
+var quotaKey = solotick.Key{"pk": &types.AttributeValueMemberS{Value: "quota"}}
+
+type quota struct{ table string }
+
+func (q quota) refill(ctx context.Context, run *solotick.Run) error {
+	return run.Commit(ctx, types.TransactWriteItem{Update: &types.Update{
+		TableName:                 &q.table,
+		Key:                       quotaKey,
+		UpdateExpression:          new("SET credits = :n"),
+		ExpressionAttributeValues: map[string]types.AttributeValue{":n": &types.AttributeValueMemberN{Value: "100"}},
+	}})
+}
+
+// guideRefill returns the Go guide's handler.
+func guideRefill(*singletontest.Process) singleton.Work { return quota{table: "shop"}.refill }
+
 // spendCredits leaves 7 credits, so that the next reset is visible.
 func spendCredits(w *singletontest.World) {
 	w.Put("shop", lockkit.Item{"pk": quotaKey["pk"], "credits": &types.AttributeValueMemberN{Value: "7"}})
@@ -49,10 +66,20 @@ func checkCredits(w *singletontest.World, want int) error {
 // Sample: README.md.
 // Sample: examples/go-job/refill/main.go.
 func TestRefillResetsQuotaThroughSequence(t *testing.T) {
+	wantResets(t, refillSpec, refill, everyHour)
+}
+
+// Sample: docs/getting-started.md#write-the-handler.
+func TestGuideRefillResetsQuotaThroughSequence(t *testing.T) {
+	wantResets(t, guideSpec, guideRefill, sequence.Every(24*time.Hour, tick.Add(3*time.Hour)))
+}
+
+func wantResets(t *testing.T, spec job.Spec, program singletontest.Program, schedule sequence.Schedule) {
+	t.Helper()
 	singletontest.Test(t, func(w *singletontest.World) {
 		must(w.T, sequence.Run(sequence.Sample{
-			Schedule: everyHour,
-			Deliver:  sequence.InWorld(w, refillSpec, refill),
+			Schedule: schedule,
+			Deliver:  sequence.InWorld(w, spec, program),
 			Check: func(sequence.State) error {
 				defer spendCredits(w)
 				return checkCredits(w, 100)

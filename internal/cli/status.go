@@ -29,7 +29,8 @@ With --table and no names, the command lists up to 1,000 locks, held ones first.
 It scans at most 10 MB of the table, for about 1,280 read units. A partial list
 prints a warning, sets "partial" in the JSON output, and fails --check. A "plain
 lock" has been acquired, but never by a job. It is failing if its lease expired
-over a minute ago and no process has taken over.
+over a minute ago and no process has taken over. Pass lock names with --check,
+or one abandoned lock fails the check.
 
 If a named lock is not found, solotick scans the table for similar names. That
 scan costs at most 128 read units.`,

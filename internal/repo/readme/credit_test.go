@@ -15,37 +15,17 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// This file holds a copy of examples/go-job/credit, so that tests can run it in virtual time. The README
-// shows an excerpt, and the lock guide shows the same program with NewFromEnv.
-func TestCreditSamplesMatchExample(t *testing.T) {
+// This file holds a copy of examples/go-job/credit, so that tests can run it in virtual time.
+func TestCreditCopyMatchesExample(t *testing.T) {
 	copied, err := os.ReadFile("credit_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	example := regexp.MustCompile(` //nolint.*`).ReplaceAllString(readAll(t, "examples/go-job/credit/main.go"), "")
-	excerpt := Block(t, "../../../README.md", "excerpt: examples/go-job/credit/main.go")
-	program := Block(t, lockGuide, "file: credit/main.go")
 
-	for _, c := range []struct{ sample, pattern, original string }{
-		{example, `(?s)func customerLocks.*`, string(copied)},
-		{excerpt, `(?s)^func customerLocks.*?\n}`, example},
-		{excerpt, `(?s)func \(a accounts\).*`, example},
-		{program, `(?s)type accounts.*`, example},
-		{program, `lockkit\.NewFromEnv.*`, string(copied)},
-		{Block(t, lockGuide, "file: locks.go"), `(?s).+`, example},
-	} {
-		code := regexp.MustCompile(c.pattern).FindString(c.sample)
-		if code == "" {
-			t.Errorf("a sample does not match %s", c.pattern)
-		}
-		if !strings.Contains(c.original, code) {
-			t.Errorf("the pages, the example and credit_test.go differ in this code:\n%s", code)
-		}
+	code := regexp.MustCompile(`(?s)func customerLocks.*`).FindString(readExample(t, creditExample))
+	if code == "" || !strings.Contains(string(copied), code) {
+		t.Errorf("copy this code to credit_test.go:\n%s", code)
 	}
-}
-
-func locksFromEnv(db *dynamodb.Client) (*lockkit.LockTable, error) {
-	return lockkit.NewFromEnv(db, lockkit.WithClockExpiry(5*time.Second))
 }
 
 func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {

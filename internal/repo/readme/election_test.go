@@ -16,7 +16,6 @@ import (
 )
 
 const (
-	lockGuide     = "../../../docs/lock.md"
 	electionGuide = "../../../docs/election.md"
 	// localAddress is the address of the guide's local table.
 	localAddress = "127.0.0.1:8000"
@@ -83,7 +82,7 @@ func serve(t *testing.T) (*dynamotest.DB, string) {
 func startLocalTable(t *testing.T) string {
 	t.Helper()
 	const anyPort = "127.0.0.1:0"
-	program := strings.Replace(Block(t, lockGuide, "file: localdb/main.go"), localAddress, anyPort, 1)
+	program := strings.Replace(Block(t, electionGuide, "file: localdb/main.go"), localAddress, anyPort, 1)
 	table := start(t, Build(t, "../../..", program), anyPort)
 
 	serving := regexp.MustCompile(`serving DynamoDB at (\S+);`)
@@ -102,7 +101,7 @@ type process struct {
 func start(t *testing.T, executable, address string) *process {
 	t.Helper()
 	p := &process{t: t, cmd: exec.CommandContext(t.Context(), executable), logFile: filepath.Join(t.TempDir(), "log")}
-	exports := strings.NewReplacer("export ", "", localAddress, address).Replace(Block(t, lockGuide, "commands: local environment"))
+	exports := strings.NewReplacer("export ", "", localAddress, address).Replace(Block(t, electionGuide, "commands: local environment"))
 	p.cmd.Env = append(strings.Fields(exports), "AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE="+os.DevNull)
 	output, err := os.Create(p.logFile)
 	if err != nil {

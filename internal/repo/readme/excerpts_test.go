@@ -7,15 +7,33 @@ import (
 	"testing"
 )
 
-func TestTestingGuideShowsRealTest(t *testing.T) {
-	const source = "integration/samples/expire/main_test.go"
-	code, err := os.ReadFile("../../../" + source)
+const creditExample = "examples/go-job/credit/main.go"
+
+// readExample returns a source file without its linter comments, which the pages omit.
+func readExample(t *testing.T, path string) string {
+	t.Helper()
+	code, err := os.ReadFile("../../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return regexp.MustCompile(` //nolint.*`).ReplaceAllString(string(code), "")
+}
 
-	if excerpt := Block(t, "../../../docs/testing.md", "excerpt: "+source); !strings.Contains(string(code), excerpt) {
-		t.Errorf("%s does not contain the guide's code:\n%s", source, excerpt)
+// An excerpt can omit the declarations between the ones that it shows.
+func TestExcerptsMatchTheirSources(t *testing.T) {
+	excerpt := regexp.MustCompile("(?s)<!-- excerpt: (\\S+) -->\n```go\n(.*?)```")
+	excerpts := excerpt.FindAllStringSubmatch(readAll(t, "README.md", "docs/*.md"), -1)
+	if len(excerpts) == 0 {
+		t.Fatal("found no excerpt")
+	}
+
+	for _, m := range excerpts {
+		source := readExample(t, m[1])
+		for declaration := range strings.SplitAfterSeq(m[2], "\n}\n") {
+			if !strings.Contains(source, strings.TrimSpace(declaration)) {
+				t.Errorf("%s does not contain this code from the manual:\n%s", m[1], declaration)
+			}
+		}
 	}
 }
 

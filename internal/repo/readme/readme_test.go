@@ -50,7 +50,7 @@ func sourceFile(code string) string {
 }
 
 // pages lists the pages whose Go blocks are complete programs or top-level declarations.
-var pages = []string{"README.md", "docs/jobs.md", "docs/lock.md", "docs/long-jobs.md"}
+var pages = []string{"README.md", "docs/election.md", "docs/jobs.md", "docs/long-jobs.md"}
 
 // Every example must compile, and every example job must have valid settings. A build overlay
 // adds the examples to the module without changing the source tree.
@@ -70,8 +70,6 @@ func TestExamplesCompile(t *testing.T) {
 		if len(found) == 0 {
 			t.Errorf("%s has no Go example", page)
 		}
-		// This module does not depend on the CDK, so a test in infra/cdk builds the CDK apps.
-		found = slices.DeleteFunc(found, func(code string) bool { return strings.Contains(code, "github.com/aws/aws-cdk-go/") })
 		programs = append(programs, found...)
 	}
 	dir := t.TempDir()
@@ -163,7 +161,8 @@ func TestNamedTestsExist(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, name := range testName.FindAllString(string(text), -1) {
+		prose := fenced.ReplaceAllString(string(text), "") // a sample can declare its own tests
+		for _, name := range testName.FindAllString(prose, -1) {
 			if !known[name] {
 				t.Errorf("%s names %s, which does not exist", path, name)
 			}
