@@ -6,16 +6,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/solotick/solotick/internal/repo/conflicts"
+	model "github.com/solotick/solotick/internal/repo/conflicts"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
 func TestSweepReplacesDeadHolderAndSkipsLiveHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := conflicts.New(t, 0, 1)
+		m := model.New(t, 0, 1)
 		work := func(ctx context.Context, lease *lockkit.Lease) error {
-			return lease.Write(ctx, conflicts.Increment("sweeps"))
+			return lease.Write(ctx, model.Increment("sweeps"))
 		}
 		wantOneSweep := func(holder string) {
 			if err := sweep(t.Context(), m.Process(), work); err != nil {
