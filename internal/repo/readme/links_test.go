@@ -124,6 +124,16 @@ func TestLinksResolve(t *testing.T) {
 	}
 }
 
+func TestIndexListsEveryPage(t *testing.T) {
+	links := linksOfPages(t)
+	for name := range links {
+		dir, file := path.Split(name)
+		if dir == "docs/" && file != "README.md" && !slices.Contains(links["docs/README.md"], file) {
+			t.Errorf("docs/README.md does not list %s", file)
+		}
+	}
+}
+
 // Users' documentation belongs in docs or in a public package. Only the benchmarks' methods stay with their code.
 func TestUserPagesDoNotLinkToInternalPackages(t *testing.T) {
 	for from, links := range linksOfPages(t) {

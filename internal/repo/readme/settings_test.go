@@ -36,12 +36,14 @@ func tableRows(t *testing.T, page, heading string) [][]string {
 func matchesDefault(cell, field string, spec job.Spec, timeout time.Duration) bool {
 	value := reflect.ValueOf(spec).FieldByName(field)
 	d, isDuration := reflect.TypeAssert[time.Duration](value)
+	cell = strings.TrimSuffix(cell, " in a project stack, otherwise the function's")
+
 	switch cell {
 	case "none":
 		return value.IsZero()
 	case "required":
 		return field == "Name" && (job.Spec{}).Validate() != nil
-	case "required, except with After":
+	case "required in a project stack, except with After":
 		return field == "Schedule"
 	case "from the function and trigger":
 		return field == "Name"
@@ -71,10 +73,7 @@ func matchesDefault(cell, field string, spec job.Spec, timeout time.Duration) bo
 func TestSettingsTableMatchesCode(t *testing.T) {
 	stack := schedule.WithInterval(job.Spec{Name: "report", Schedule: "rate(1 hour)"}.WithDefaults())
 	stack.Timeout = cmp.Or(stack.Timeout, job.DefaultTimeout)
-	rows := slices.Concat(
-		tableRows(t, "docs/configuration.md", "Job settings"),
-		tableRows(t, "docs/configuration.md", "Settings of long jobs and Go jobs"),
-	)
+	rows := tableRows(t, "docs/configuration.md", "Job settings")
 
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[job.Spec]()) {
 		i := slices.IndexFunc(rows, func(row []string) bool { return row[1] == field.Name })
@@ -106,6 +105,40 @@ func TestSettingsTableMatchesCode(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Errorf("docs/configuration.md has an extra row for %s", row[0])
+	}
+}
+
+func TestScheduleExamplesHaveStatedTicks(t *testing.T) {
+	friday := time.Date(2027, time.January, 1, 7, 30, 0, 0, time.UTC)
+	nextTicks := map[string]string{
+		"every full hour":                        "Fri Jan 1 08:00, Fri Jan 1 09:00",
+		"every day at 02:00":                     "Sat Jan 2 02:00, Sun Jan 3 02:00",
+		"Monday to Friday at 06:00":              "Mon Jan 4 06:00, Tue Jan 5 06:00",
+		"every Monday at 06:00":                  "Mon Jan 4 06:00, Mon Jan 11 06:00",
+		"the first day of each month at 06:00":   "Mon Feb 1 06:00, Mon Mar 1 06:00",
+		"the first day of each quarter at 06:00": "Thu Apr 1 06:00, Thu Jul 1 06:00",
+	}
+
+	for _, row := range tableRows(t, "docs/configuration.md", "Schedule") {
+		expression, meaning := row[0], row[1]
+		parsed, err := schedule.Parse(expression, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasPrefix(expression, "cron") {
+			continue
+		}
+
+		const layout = "Mon Jan 2 15:04"
+		first := parsed.Next(friday)
+		got := first.UTC().Format(layout) + ", " + parsed.Next(first).UTC().Format(layout)
+		if got != nextTicks[meaning] {
+			t.Errorf("%s (%s) has the ticks %s, want %s", expression, meaning, got, nextTicks[meaning])
+		}
+		delete(nextTicks, meaning)
+	}
+	if len(nextTicks) > 0 {
+		t.Errorf("the table lacks %v", nextTicks)
 	}
 }
 
