@@ -46,6 +46,7 @@ func freshClone(t *testing.T) string {
 	dir := filepath.Join(t.TempDir(), "my clone")
 	for _, file := range [][2]string{
 		{"Makefile", read(t, root, "Makefile")},
+		{".ci/checks.mk", read(t, root, ".ci/checks.mk")},
 		{"package.json", ""},
 		{"package-lock.json", ""},
 		{"node_modules/.bin/cdk", stub},
@@ -131,7 +132,9 @@ func TestWorkflowsRunExistingTargets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	makefile, withDocker := read(t, root, "Makefile"), false
+
+	makefile := read(t, root, "Makefile") + read(t, root, ".ci/checks.mk")
+	withDocker := false
 	for _, file := range files {
 		var workflow struct {
 			Jobs map[string]struct {

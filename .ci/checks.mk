@@ -1,0 +1,243 @@
+# The specialist checks, which CI and maintainers run. The root Makefile includes this file, so paths
+# are relative to the repository's root.
+
+# Only this target and soak draw new seeds. Rare bugs need them, and more cases than `make test-all`
+# has time for. To repeat the cases of a failed run, pass the SEED that it printed.
+ROUNDS ?= 5
+NEW_SEED = $(or $(SEED),$(shell date +%s))
+.PHONY: test-random
+test-random: ## run make test-all with new seeds and more random cases (ROUNDS=5, SEED=n)
+	TEST_SEED=$(NEW_SEED) TEST_ROUNDS=$(ROUNDS) $(MAKE) test-all
+
+# The libraries, the sample jobs, the wrapper and the observer.
+DEPLOYED := . ./events/... ./functions/... ./lockkit/... ./internal/base/... ./internal/deployed/...
+
+# Slow simulations exclude themselves with slow.SkipIfRace. The flag -short would also omit tests of concurrency.
+.PHONY: test-race
+test-race: ## test the library, wrapper and observer with the race detector (needs a C compiler)
+	$(TEST_RUNTIME) go $(GO_TEST) -race $(ARGS) $(DEPLOYED)
+	$(TEST_RUNTIME) go -C integration $(GO_TEST) -race $(ARGS) ./...
+
+.PHONY: test-race-core
+test-race-core: ## test only the lock, the runner and the wrapper with the race detector
+	$(TEST_RUNTIME) go $(GO_TEST) -race $(ARGS) ./lockkit ./lockkit/singleton . $(addprefix ./internal/deployed/,wrapper runapi runtimeapi)
+
+.PHONY: test-race-tools
+test-race-tools: ## test the root module's other packages with the race detector
+	$(TEST_RUNTIME) go $(GO_TEST) -race $(ARGS) $$(go list ./... | grep -Fvx "$$(go list $(DEPLOYED))")
+
+# The other targets use the minimum AWS SDK versions from go.mod. This target tests the latest versions
+# by upgrading a copy of go.mod.
+SDK := github.com/aws/aws-lambda-go github.com/aws/smithy-go github.com/aws/aws-sdk-go-v2 \
+	$(addprefix github.com/aws/aws-sdk-go-v2/,config credentials service/dynamodb service/eventbridge)
+.PHONY: test-latest-sdk
+test-latest-sdk: ## test the library with the latest AWS SDK
+	@mkdir -p build && cp go.mod build/latest.mod && cp go.sum build/latest.sum
+	go get -modfile=build/latest.mod $(SDK:%=%@latest)
+	$(TEST_RUNTIME) go $(GO_TEST) -modfile=build/latest.mod -mod=mod $(ARGS) . ./lockkit/... ./events/... ./internal/base/... ./internal/deployed/...
+
+# This target finds faults in our own code for macOS. It does not imitate the macOS kernel or tools.
+.PHONY: test-macos-sources
+test-macos-sources: ## run the root module's quick suite on Linux with the source files for macOS
+	go run ./internal/repo/asmacos build/macos
+	$(TEST_RUNTIME) go $(GO_TEST) -overlay build/macos/overlay.json -short $(ARGS) $(SLOWEST) ./...
+
+.PHONY: test-infra
+test-infra: node_modules ## test the CDK constructs and app (needs Node)
+	cd infra && $(QUIET_NODE) go test -timeout 30m $(ARGS) ./...
+
+# Users' builds ignore the replace directive in infra/go.mod, so build without it.
+.PHONY: test-constructs
+test-constructs: ## compile the constructs against the root version in infra/go.mod
+	@mkdir -p build && cp infra/go.sum build/constructs.sum
+	cd infra && go mod edit -dropreplace=github.com/solotick/solotick -print >../build/constructs.mod
+	cd infra && ../.ci/as-origin go build -mod=mod -modfile=../build/constructs.mod ./cdk
+
+.PHONY: test-browser
+test-browser: node_modules ## test the web UI in Chromium; screenshots go to build/screens
+	.ci/with-chromium go -C integration test -tags browser -count=1 -timeout 10m -skip TestPicture $(ARGS) ./browser
+
+DELVE := .cache/delve-1.27.2/dlv
+$(DELVE):
+	GOBIN=$(abspath $(@D)) go install github.com/go-delve/delve/cmd/dlv@v1.27.2
+
+.PHONY: test-year
+test-year: ## simulate a year of 30 functions, with faults and an operator
+	go test -tags year -count=1 -timeout 60m -run '^TestYear$$' $(ARGS) ./internal/repo/acceptance
+
+.PHONY: test-drills
+test-drills: ## follow the manual's procedures for every kind of job (needs Python, and micromamba or the AWS CLI and jq)
+	$(TEST_RUNTIME) $(if $(shell command -v micromamba),.ci/with-deploy-tools shell) .ci/with-ministack \
+		go test -tags drills -count=1 -timeout 40m -run '^TestDrill' $(ARGS) ./internal/repo/acceptance -all-drills
+
+.PHONY: test-debugger
+test-debugger: $(DELVE) ## test jobs paused by Delve and by SIGSTOP (Linux only)
+	DLV=$(abspath $(DELVE)) go test -tags debugger -count=1 -timeout 5m -run '^TestDebugger' $(ARGS) ./internal/dev/playground
+
+# AWS's Runtime Interface Emulator, unpatched.
+RIE_VERSION := v0.0.0-20261030222936-bef5c4ba774d
+RIE := .cache/rie-$(RIE_VERSION)/aws-lambda-rie
+$(RIE):
+	GOBIN=$(abspath $(@D)) go install github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie@$(RIE_VERSION)
+
+.PHONY: test-runtimes
+test-runtimes: $(RIE) ## test Python, Node.js and Java functions with the wrapper, also on AWS's runtime emulator
+	RIE=$(abspath $(RIE)) .ci/with-postgres .ci/with-deploy-tools 'sam cdk' .ci/with-runtimes go -C integration test -tags runtimes -count=1 -timeout 30m -parallel 8 $(ARGS) ./runtimes
+
+# The race detector needs a C compiler that Go can use.
+RACE := $(shell CGO_ENABLED=1 go env CC >/dev/null 2>&1 && command -v $$(go env CC) >/dev/null 2>&1 && echo -race)
+
+.PHONY: test-postgres
+test-postgres: ## test SQL fencing on PostgreSQL
+	.ci/with-postgres go -C integration test $(RACE) -tags postgres -run '^TestPostgres' -count=1 -parallel 8 ./sqlfence ./samples $(ARGS)
+
+# Call Python directly: the venv's scripts hard-code the path of a clone that may be deleted.
+CFN_LINT := .cache/cfn-lint/bin/python3
+.cache/cfn-lint/installed: .ci/cfn-lint.txt
+	python3 -m venv .cache/cfn-lint
+	$(CFN_LINT) -m pip install -q --disable-pip-version-check -r .ci/cfn-lint.txt
+	@touch $@
+
+# W3005 flags a redundant DependsOn that the CDK adds between a function and its role.
+.PHONY: lint-template
+lint-template: synth template .cache/cfn-lint/installed ## run cfn-lint on the templates (needs Node and Python)
+	$(CFN_LINT) .cache/cfn-lint/bin/cfn-lint --ignore-checks W3005 -- cdk.out/*.template.json dist/template/*.template.json internal/ops/install/templates/*.json internal/ops/canary/testdata/*.json examples/pagerduty/template.yaml examples/go-job/template.yaml
+
+.PHONY: e2e-verify
+e2e-verify: ## rehearse make verify-aws and its failures on the emulator
+	@$(MAKE) --no-print-directory verify-build ARCH=$$(go env GOARCH)
+	AUTH=true .ci/with-ministack go -C infra test -tags e2e_verify -count=1 -timeout 30m -parallel 3 $(ARGS) ./e2e
+
+.PHONY: e2e
+e2e: node_modules ## deploy the stack to an AWS emulator and test it (needs Node and Python)
+	@go build -o dist/solotick ./cmd/solotick
+	AUTH=true .ci/with-runtimes .ci/with-ministack go -C infra test -tags e2e -count=1 -timeout 30m -v $(ARGS) ./e2e
+
+.PHONY: e2e-cdk
+e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI on the emulator
+	AUTH=true .ci/with-ministack go -C infra test -tags e2e_cdk -count=1 -timeout 30m -v $(ARGS) ./e2e
+
+adoption = AUTH=true SOLOTICK_BINARY="$(CURDIR)/$(1)" ADOPTION_TOOLS='$(2)' .ci/with-deploy-tools '$(2)' .ci/with-runtimes .ci/with-ministack \
+	go -C integration test -tags adoption -count=1 -timeout 30m -parallel 4 -v $(3) $(ARGS) ./adoption
+# These tests run separately, because they are slow and each needs an empty emulated account.
+SKIP_LIFECYCLE := -skip 'TestCanary|TestUpgrade|TestMigration|TestAlertRouting|TestSecurity|TestManual'
+
+.PHONY: e2e-adoption
+e2e-adoption: ## install on the emulator, then adopt a function with SAM and the CDK
+	@go build -o dist/solotick ./cmd/solotick
+	$(call adoption,dist/solotick,sam cdk,$(SKIP_LIFECYCLE))
+
+.PHONY: e2e-canary
+e2e-canary: ## install on the emulator, then interrupt, kill and complete solotick check --canary
+	@go build -o dist/solotick ./cmd/solotick
+	$(call adoption,dist/solotick,sam,-run TestCanary)
+
+.PHONY: e2e-security
+e2e-security: ## install on the emulator, then add, change and remove a KMS key and an alert topic
+	@go build -o dist/solotick ./cmd/solotick
+	$(call adoption,dist/solotick,sam,-run TestSecuritySettings)
+
+.PHONY: e2e-adoption-all
+e2e-adoption-all: snapshot ## the same with a release binary, plus Serverless, OpenTofu, upgrade, migration, alert routing and the manual's samples (needs micromamba and Maven)
+	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform,$(SKIP_LIFECYCLE))
+	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform,-run TestUpgrade)
+	$(call adoption,dist/solotick-snapshot,sam,-run TestMigration)
+	$(call adoption,dist/solotick-snapshot,sam,-run TestAlertRouting)
+	$(call adoption,dist/solotick-snapshot,terraform,-run TestSecurityExample)
+	$(call adoption,dist/solotick-snapshot,shell java-sdk,-run TestManual)
+
+.PHONY: test-quickstart
+test-quickstart: ## run the README's commands in a fresh clone, including make demo and make test; needs Node
+	$(QUIET_NODE) go test -tags starter -count=1 -timeout 40m -v -run '^TestQuickStart$$' $(ARGS) ./internal/dev/starter
+
+.PHONY: test-starter
+test-starter: ## get the library as the manual says, and deploy a simulated release's new project to the AWS emulator; needs Node
+	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v -run '^Test(PublishedRelease|Library)' $(ARGS) ./internal/dev/starter
+
+# The integration tests spend most of their time waiting, so they run in parallel. Tests that do
+# not depend on the choice of DynamoDB emulator run only once. If a lock violates a guarantee, the
+# test saves the recorded lock operations in build/.
+KEEP := -artifacts -outputdir '$(CURDIR)/build'
+INTEGRATION := go -C integration test -tags integration -count=1 -timeout 5m -parallel 8 $(KEEP) $(ARGS) .
+.PHONY: integration
+integration: ## test real processes against DYNAMODB_ENDPOINT or, by default, three emulators (needs Rust and Python)
+	@mkdir -p build
+ifdef DYNAMODB_ENDPOINT
+	$(INTEGRATION) -skip '^TestInit|^TestModule'
+else
+	env -u DYNAMODB_ENDPOINT -u DYNAMODB_IMPLEMENTATION $(INTEGRATION)
+	.ci/with-dynoxide $(INTEGRATION) -skip '^TestInit|^TestModule'
+	.ci/with-ministack $(INTEGRATION) -skip '^TestInit|^TestModule'
+endif
+
+.PHONY: integration-dynamodb-local
+integration-dynamodb-local: ## run the integration tests on DynamoDB Local in Docker (Amazon's terms apply)
+	@command -v docker >/dev/null || { echo 'docker not found: install Docker with the Compose plugin. If DynamoDB Local already runs, use make integration DYNAMODB_ENDPOINT=URL'; exit 1; }
+	@mkdir -p build
+	docker compose up --detach --wait dynamodb && \
+	DYNAMODB_ENDPOINT=http://127.0.0.1:8000 DYNAMODB_IMPLEMENTATION=dynamodb-local $(INTEGRATION) -skip '^TestInit|^TestModule'; \
+	code=$$?; docker compose down; exit $$code
+
+# Each soak test gets a new seed. Pass the SEED of a failed run to repeat its choices; timing still varies.
+MINUTES ?= 5
+.PHONY: soak
+soak: ## kill, freeze and disconnect contenders at random (MINUTES=5, SEED=n)
+	@mkdir -p build
+	TEST_SEED=$(NEW_SEED) go -C integration test -tags integration -count=1 -timeout 0 -v $(KEEP) -run '^TestSoak' . -soak $(MINUTES)m
+
+.PHONY: bench
+bench: ## measure the performance goals on an idle machine (ARGS=-test.run=Contention for one)
+	@go test -c -tags bench -o dist/bench.test ./internal/repo/bench && .ci/with-runtimes dist/bench.test -test.timeout 30m $(ARGS)
+
+.PHONY: bench-short
+bench-short: ## check that the benchmarks run, without evaluating goals
+	.ci/with-runtimes go test -tags bench -short -count=1 $(ARGS) ./internal/repo/bench
+
+.PHONY: bench-saved
+bench-saved: ## measure the rebuild time after a source change
+	go -C integration test -tags integration -run '^$$' -bench SavedChange -benchtime 10x -timeout 20m .
+
+.PHONY: mutants
+mutants: ## check that the simulation finds injected bugs
+	go test -tags mutants -count=1 -timeout 0 -v $(ARGS) ./internal/repo/mutants
+
+# macOS is untested. On Windows, the CLI only prints how to run it in WSL.
+.PHONY: vet-systems
+vet-systems: ## vet for macOS, and build the command for Windows
+	GOOS=darwin go vet ./...
+	GOOS=darwin go -C integration vet ./...
+	GOOS=windows go build -o /dev/null ./cmd/solotick
+
+.cache/python-lint/installed: .ci/python-lint.txt
+	python3 -m venv .cache/python-lint
+	.cache/python-lint/bin/python3 -m pip install -q --disable-pip-version-check -r .ci/python-lint.txt
+	@touch $@
+
+# Use python -m: the venv's scripts hard-code the path of a clone that may be deleted.
+PYTHON_LINT := .cache/python-lint/bin/python3 -m
+.PHONY: lint-languages
+lint-languages: node_modules .cache/python-lint/installed ## lint and type-check JavaScript and Python (needs Node and Python)
+	node_modules/.bin/eslint $$(git ls-files '*.js' '*.mjs' 'internal/*.cjs' 'examples/*.ts')
+	node_modules/.bin/tsc --project internal/toolkit/webui
+	node_modules/.bin/tsc --project clients/node --outDir build/client-types
+	@for types in $(notdir $(wildcard clients/node/*.d.ts)); do \
+		diff clients/node/$$types build/client-types/$$types || { echo "run: cp build/client-types/$$types clients/node"; exit 1; }; \
+	done
+	node_modules/.bin/tsc --project functions/orders-export
+	node_modules/.bin/tsc --project examples/node
+	.ci/with-deploy-tools cdk node_modules/.bin/tsc --project examples
+	node_modules/.bin/tsc --project integration/runtimes/testdata/types
+	node_modules/.bin/tsc --project internal/dev/project/node
+	$(PYTHON_LINT) ruff check $$(git ls-files '*.py')
+	$(PYTHON_LINT) mypy --strict clients/python/solotick functions/mail-digest examples/image examples/python
+	MYPYPATH=.ci/ministack $(PYTHON_LINT) mypy -p corrected
+
+# Check first that the vulnerability database is reachable, so that a failed download cannot be
+# mistaken for a scan without findings.
+VULNDB ?= https://vuln.go.dev
+VULNCHECK := go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB)
+.PHONY: vulnerabilities
+vulnerabilities: ## run govulncheck (VULNDB=URL for a mirror)
+	@$(VULNCHECK) -version | grep '^DB updated' || { echo 'not checked: cannot reach the vulnerability database at $(VULNDB); set VULNDB to a mirror'; exit 1; }
+	$(VULNCHECK) ./...
+	$(VULNCHECK) -C infra ./...
