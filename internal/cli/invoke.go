@@ -24,9 +24,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-const aboutInvoke = `solotick invoke runs a job's function once in a local Lambda emulator. It uses
-an in-memory DynamoDB unless DYNAMODB_ENDPOINT is set. The function's log goes
-to standard error, and its response goes to standard output.
+const aboutInvoke = `solotick invoke runs a job's function once in a local Lambda emulator. The
+function's log goes to standard error, and its response goes to standard output.
+
+DynamoDB is in memory unless DYNAMODB_ENDPOINT is set. Start DynamoDB Local with
+-sharedDb, or solotick cannot see the tables that you created with another
+access key or Region.
 
 ` + aboutRepository + `
 

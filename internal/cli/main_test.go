@@ -149,6 +149,17 @@ func TestHelp(t *testing.T) {
 	}
 }
 
+// Without -sharedDb, DynamoDB Local hides the user's tables from solotick's dummy credentials.
+func TestHelpOfLocalCommandsNamesSharedDb(t *testing.T) {
+	for _, command := range []string{"up", "invoke"} {
+		var stdout bytes.Buffer
+		Run(t.Context(), []string{"help", command}, Console{Getenv: emptyEnv, Out: &stdout, Err: io.Discard})
+		if !strings.Contains(stdout.String(), "-sharedDb") {
+			t.Errorf("the help of %s does not name -sharedDb", command)
+		}
+	}
+}
+
 func TestHelpFitsATerminal(t *testing.T) {
 	commands := newRoot(Console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Commands()
 	for _, cmd := range commands {

@@ -31,7 +31,8 @@ when all jobs are ready, and exits with the command's exit code.
 ` + aboutRepository + `
 
 Set DYNAMODB_ENDPOINT to use an external DynamoDB. Missing tables are created
-there and deleted on exit.
+there and deleted on exit. Start DynamoDB Local with -sharedDb, or solotick
+cannot see the tables that you created with another access key or Region.
 
 See docs/local.md.`
 

@@ -172,18 +172,40 @@ func functionHint(f othertool.Function, dir string) string {
 func cdkHint(file, wanted string) string {
 	settings := struct{ Output string }{"cdk.out"}
 	_ = json.Unmarshal([]byte(readAll(file)), &settings) // the CDK reports an invalid file
+	output := filepath.Join(filepath.Dir(file), settings.Output)
+	templates := assemblyTemplates(output)
+
 	var lines []string
-	for _, template := range filesIn(filepath.Join(filepath.Dir(file), settings.Output), ".template.json") {
+	for _, template := range templates {
 		s, _ := schema.Read([]byte(readAll(template))) // --schema reports the error
 		for _, name := range slices.Sorted(maps.Keys(s.Jobs)) {
 			lines = append(lines, shell.Quote(name)+": "+shell.Line("solotick", "invoke", name, "--schema", template))
 		}
 	}
+
 	cause := file + " belongs to a CDK project, and solotick reads only its synthesized templates. "
-	if lines == nil {
+	switch {
+	case templates == nil:
 		return cause + "Run `cdk synth`, then repeat this command to list the scheduled functions, or add --schema " + settings.Output + "/STACK.template.json"
+	case lines == nil:
+		return cause + "It found no scheduled function in " + output + ". For details, add --schema with a stack's template, such as " + shell.Quote(templates[0])
 	}
 	return cause + "These commands use the output of the last `cdk synth`. `solotick up` accepts the same --schema flag." + listHints(lines, wanted)
+}
+
+// stagePrefix starts the name of the directory to which the CDK writes the templates of a Stage.
+const stagePrefix = "assembly-"
+
+// assemblyTemplates returns the templates in a CDK output directory and in its stages, at any depth.
+func assemblyTemplates(dir string) []string {
+	templates := filesIn(dir, ".template.json")
+	entries, _ := os.ReadDir(dir) // the directory is optional
+	for _, entry := range entries {
+		if entry.IsDir() && strings.HasPrefix(entry.Name(), stagePrefix) {
+			templates = append(templates, assemblyTemplates(filepath.Join(dir, entry.Name()))...)
+		}
+	}
+	return templates
 }
 
 // filesIn returns the paths in dir that end with suffix.

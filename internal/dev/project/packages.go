@@ -244,7 +244,7 @@ func (l *loader) patterns() []string {
 	return []string{"./..."}
 }
 
-// noJob returns an error that explains how to define a job.
+// noJob returns an error that names the module with the jobs, or else explains how to define a job.
 func (l *loader) noJob() error {
 	where := strings.Join(l.patterns(), " ")
 	if here, err := os.Getwd(); err == nil {
@@ -252,12 +252,25 @@ func (l *loader) noJob() error {
 		if jobs := JobsOf(root); jobs != "" {
 			return noJobError(fmt.Sprintf("no job found in %s, which is a CDK app module: its jobs are in %s; run %s first", root, jobs, shell.Line("cd", jobs)))
 		}
+		if nested := nestedJobModules(root, here); nested != nil && len(l.goPackages) == 0 {
+			return noJobError(fmt.Sprintf("no job found in the module %s, but solotick is used by a separate module in %s; run %s first", root, strings.Join(nested, ", "), shell.Line("cd", nested[0])))
+		}
 		if root != here {
 			where += " under " + here + " (module root: " + root + ")"
 		}
 	}
-	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler); a function that uses `solotick install` can instead call lambda.Start(solotick.Wrap(handler))",
+	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler); a function that uses `solotick install` can instead call lambda.Start(solotick.Wrap(handler)); if your function has its own go.mod, run solotick in that directory",
 		where, l.startPackage))
+}
+
+// nestedJobModules returns the modules below root that may contain jobs, as paths relative to here.
+func nestedJobModules(root, here string) (dirs []string) {
+	mayHaveJobs := func(dir string) bool { return dir != root && usesLibrary(dir) && JobsOf(dir) == "" }
+	for _, dir := range modulesBelow(root, mayHaveJobs) {
+		relative, _ := filepath.Rel(here, filepath.Join(root, dir)) // both paths are absolute
+		dirs = append(dirs, relative)
+	}
+	return dirs
 }
 
 // moduleRoot returns the nearest directory at or above dir that has a go.mod, or "".
@@ -291,28 +304,28 @@ func checkInModule() error {
 	if err != nil || moduleRoot(dir) != "" {
 		return err
 	}
-	below := modulesBelow(dir)
+	below := modulesBelow(dir, func(string) bool { return true })
 	if below == nil {
 		return fmt.Errorf("%w: no go.mod in %s or its parent directories; for Go jobs, cd to your project or create one with: solotick new letters; for a SAM or CloudFormation template, run: solotick up --schema FILE; for any other project, run: solotick up --keep-event --command JOB=COMMAND", ErrNoModule, dir)
 	}
-	return fmt.Errorf("%w: there is a go.mod in %s; run cd %s first", ErrNoModule, strings.Join(below, ", "), below[0])
+	return fmt.Errorf("%w: there is a go.mod in %s; run %s first", ErrNoModule, strings.Join(below, ", "), shell.Line("cd", below[0]))
 }
 
-// modulesBelow returns up to five module directories, searching three levels below dir.
-func modulesBelow(dir string) (found []string) {
+// modulesBelow returns up to five wanted module directories, searching three levels below dir.
+func modulesBelow(dir string, wanted func(module string) bool) (found []string) {
 	const maxDepth, maxFound = 3, 5
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		relative, _ := filepath.Rel(dir, path)
 		switch {
 		case err != nil:
 			return fs.SkipDir // not readable
-		case d.Name() == "go.mod" && !d.IsDir():
+		case d.Name() == "go.mod" && !d.IsDir() && wanted(filepath.Dir(path)):
 			found = append(found, filepath.Dir(relative))
 			if len(found) == maxFound {
 				return fs.SkipAll
 			}
 		case !d.IsDir() || path == dir:
-		case strings.HasPrefix(d.Name(), "."), slices.Contains([]string{"node_modules", "vendor", "testdata"}, d.Name()),
+		case strings.HasPrefix(d.Name(), "."), slices.Contains([]string{"node_modules", "vendor", "testdata", "cdk.out"}, d.Name()),
 			strings.Count(relative, string(filepath.Separator)) >= maxDepth:
 			return fs.SkipDir
 		}

@@ -95,7 +95,7 @@ func parseSchema(text []byte, file string, parameters map[string]string) (schema
 	}
 	anchor := func(path *string) {
 		if *path != "" && !filepath.IsAbs(*path) {
-			*path = filepath.Join(base, *path)
+			*path = codePath(base, *path)
 		}
 	}
 	for _, j := range s.Jobs {
@@ -107,6 +107,16 @@ func parseSchema(text []byte, file string, parameters map[string]string) (schema
 		}
 	}
 	return s, nil
+}
+
+// codePath resolves a relative path from a template in dir. The CDK stores the assets of a Stage
+// with the app's other assets, above the stage's directory.
+func codePath(dir, path string) string {
+	isAsset := strings.HasPrefix(path, "asset.")
+	for isAsset && strings.HasPrefix(filepath.Base(dir), stagePrefix) && !exists(filepath.Join(dir, path)) {
+		dir = filepath.Dir(dir)
+	}
+	return filepath.Join(dir, path)
 }
 
 // findCode checks that a function's code can run. It writes inline code to the cache.
