@@ -4,6 +4,7 @@ package acceptance
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,6 +56,8 @@ var routineDrills = []drillPlan{
 	{name: "skip-item", kinds: catchUpKinds, mayPage: true, steps: func(d *drill) { d.unblock("--skip-item") }},
 	{name: "skip", kinds: catchUpKinds, mayPage: true, steps: func(d *drill) { d.unblock("--skip") }},
 	{name: "backfill", kinds: plainKinds, steps: (*drill).backfill},
+	{name: "run-now", kinds: adoptedKinds + stackKinds, steps: (*drill).runNow},
+	{name: "remove", kinds: adoptedKinds + stackKinds, steps: (*drill).removeAndDeployAgain},
 	{name: "uninstall", kinds: adoptedKinds, steps: (*drill).uninstall},
 	{name: "uninstall-downstream", kinds: "long", mayPage: true, before: (*drill).becomeDownstream, steps: (*drill).uninstall},
 }
@@ -65,6 +68,41 @@ func (d *drill) uninstall() {
 	d.omitSolotick()
 	d.f.Schedule = d.schedule
 	d.deploy()
+}
+
+func (d *drill) runNow() {
+	if !d.catchesUp() {
+		d.warned = append(d.warned, d.data.lastDone()) // the handler does one period's work
+	}
+	d.do(readSection(d.T, "operations.md", "Run a job now").next("now", d.names()))
+}
+
+// removeAndDeployAgain removes the job, and then checks that its lock has kept the pause and the progress.
+func (d *drill) removeAndDeployAgain() {
+	d.do(readSection(d.T, "operations.md", "Remove a job").next("pause", d.names()))
+	done := d.data.lastDone()
+
+	if d.inStack {
+		d.RemoveJob(d.f.Name)
+	}
+	d.DeleteTrigger(d.f.Name)
+	d.DeleteFunction(&d.f)
+	d.Pass(time.Hour)
+	if !slices.ContainsFunc(d.Messages(), func(m simulation.Message) bool { return strings.HasSuffix(m.Subject, "disappeared") }) {
+		d.problem("no notice says that the job disappeared")
+	}
+
+	d.deploy()
+	d.wait()
+	d.wantStatus(d.status(), done, true)
+
+	d.do("resume " + d.f.Name)
+	if !d.catchesUp() {
+		d.passTick()
+		for _, tick := range d.data.audit().lost {
+			d.do("run " + d.f.Name + " --force --tick " + utcText(tick))
+		}
+	}
 }
 
 func (d *drill) deployUpstream() {

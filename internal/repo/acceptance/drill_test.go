@@ -66,7 +66,8 @@ const sampleDrills = `
 	stack/stack/frequent region/plain/frequent region/long/paused template/stack/nightly
 	repair/long/paused repair-after-crash/go/nightly raise-token-after-crash/partitioned/nightly
 	restore/go/frequent restore/plain/nightly restore-held-lock/long/nightly restore-empty/wrap/paused
-	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly`
+	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly
+	run-now/stack-long/frequent remove/go/nightly`
 
 // TestDrills follows the manual's procedures while ticks fall due, and then checks the user's data, the pager
 // and the reports. To run every case, use make test-drills.
