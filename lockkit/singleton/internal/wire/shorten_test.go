@@ -48,6 +48,18 @@ func TestShortenErrorKeepsDeniedAction(t *testing.T) {
 	}
 }
 
+// EC2 puts a generic denial before IAM's message.
+func TestShortenErrorKeepsDeniedEC2Action(t *testing.T) {
+	const action = "not authorized to perform: ec2:DescribeSnapshots"
+	err := errors.New("UnauthorizedOperation: You are not authorized to perform this operation. " +
+		"User: arn:aws:sts::123456789012:assumed-role/nightly-FunctionRole-1A2B3C4D5E6F/nightly is " + action +
+		" because no identity-based policy allows the ec2:DescribeSnapshots action")
+
+	if got := ShortenError(err.Error(), err, MaxError); !strings.Contains(got, action) {
+		t.Errorf("got %q, want it to contain %q", got, action)
+	}
+}
+
 func TestShortenErrorMasksBeforeCutting(t *testing.T) {
 	for n := range 2 * MaxError {
 		err := errors.New(strings.Repeat("a", n) + " postgres://app:ZZZZZZZZ@db " + strings.Repeat("b", 2*MaxError-n))
