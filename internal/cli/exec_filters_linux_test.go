@@ -12,6 +12,7 @@ import (
 )
 
 func TestExecLetsFiltersFinish(t *testing.T) {
+	const writer = "{ timeout .3 tail -f /dev/null; echo x; }" // in sleep, it would count as a watchdog
 	for name, c := range map[string]struct{ script, check string }{
 		"archive":      {"seq 300000 | tee >(gzip >dump.gz) | sha256sum", `[ "$(gzip -dc dump.gz | tail -n 1)" = 300000 ]`},
 		"rename":       {"echo x > >(cat >t; sleep .2; mv t f)", "grep x f"},
@@ -19,6 +20,13 @@ func TestExecLetsFiltersFinish(t *testing.T) {
 		"background":   {"(sleep .3; echo x) | cat >f &", "grep x f"},
 		"named pipe":   {"mkfifo p; tee l <p & exec >p; echo last", "grep last l"},
 		"closed input": {"echo x > >(read -r x; exec <&-; : >closed; sleep .1; echo $x >f); ./await closed", "grep x f"},
+
+		"log mailed from a file":       {"exec > >(cat >t; sh -c 'sleep .5; cat >log' <t) 2>&1; sleep .1; echo last", "grep last log"},
+		"archive uploaded from a file": {"seq 99 > >(gzip >t && sh -c ': >reopened; sleep .5; cat >up' <t); ./await reopened", "gzip -t <up"},
+		"loop over a file":             {"seq 3 > >(cat >t; while read -r l; do : >reopened; sleep .2; echo $l >>f; done <t); ./await reopened", "grep 3 f"},
+
+		"background writer to a log":      {"exec > >(tee log); " + writer + " &", "grep x log"},
+		"background writer to an archive": {"exec 3> >(gzip >f); " + writer + " >&3 &", "gzip -dc <f | grep x"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "archive" {
@@ -42,6 +50,7 @@ func TestExecKillsWatchdogWithoutWaiting(t *testing.T) {
 		"canceled":      "(./worker dog; echo >fired) & ./await dog.pid; kill $!",
 		"closed input":  "(./worker dog; echo >fired) <&- &",
 		"user's pipe":   "(./worker dog; echo >fired) <&0 &",
+		"file as input": "(./worker dog; echo >fired) <job &",
 		"another group": "(timeout 1h ./worker dog; echo >fired) &",
 		"nested exec":   "./solotick --table locks exec inner -- ./worker dog &",
 	} {
@@ -59,6 +68,15 @@ func TestExecKillsWatchdogWithoutWaiting(t *testing.T) {
 			r.wantFile("stderr", "")
 		})
 	}
+}
+
+// With job control, a background job does not ignore SIGINT, so only its input distinguishes it from a filter.
+func TestExecKillsJobThatInheritsUsersFile(t *testing.T) {
+	slow.SkipIfShort(t)
+	r := startScript(t, "set -m; ./worker dog & ./await dog.pid", scriptOptions{line: "run <job"})
+
+	r.wantExit(0)
+	r.wantDead("dog")
 }
 
 // The watchdog inherits the filter's pipe, so the filter cannot finish while the watchdog lives.

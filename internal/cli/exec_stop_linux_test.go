@@ -99,7 +99,7 @@ func TestExecCtrlCSendsOneSignalToEachProcess(t *testing.T) {
 	r := startScript(t, "trap : INT; "+script, scriptOptions{terminal: true})
 	r.await("ignoring.pid", "grouped.pid", "child.pid")
 	r.pressCtrlC()
-	r.await("ignoring.signals", "grouped.signals", "child.signals")
+	r.await("child.signals")
 	r.write("proceed", "")
 
 	r.wantExit(3)
@@ -107,6 +107,38 @@ func TestExecCtrlCSendsOneSignalToEachProcess(t *testing.T) {
 	r.wantFile("grouped.signals", "TERM\n")
 	r.wantFile("child.signals", "INT\n")
 	r.wantFile("child.saved", "\n")
+}
+
+func TestExecCtrlCSparesHelpersOfCleanup(t *testing.T) {
+	slow.SkipIfShort(t)
+	const script = `exec > >(tee -i log) 2>&1
+./worker tunnel >/dev/null 2>&1 &
+trap 'sleep .3; echo cleaning; ./await proceed; exit 1' INT TERM
+./await log; sh -c 'echo >ready; exec sleep 120'`
+	r := startScript(t, script, scriptOptions{terminal: true})
+	r.await("tunnel.pid", "ready")
+	r.pressCtrlC()
+
+	r.until("the cleanup's output", func() bool { return r.read("log") != "" || r.state("job") == "" })
+	r.wantFile("log", "cleaning\n")
+	r.wantUntouched("tunnel")
+	r.write("proceed", "")
+
+	r.wantExit(1)
+	r.wantFile("tunnel.signals", "TERM\n")
+}
+
+// A background job's children also ignore SIGINT, but they start after its SIGTERM and must not get another.
+func TestExecCtrlCLetsBackgroundJobCleanUp(t *testing.T) {
+	slow.SkipIfShort(t)
+	const script = `sh -c "trap 'sleep .3 && echo >saved; exit' TERM; echo >armed; ./await never" &
+exec sh -c 'echo >ready; exec sleep 120'`
+	r := startScript(t, script, scriptOptions{terminal: true})
+	r.await("armed", "ready")
+	r.pressCtrlC()
+
+	r.wantExit(exitInterrupt)
+	r.wantFile("saved", "\n")
 }
 
 func TestExecCtrlCStopsChildrenOfCommandThatDiesFirst(t *testing.T) {

@@ -170,15 +170,17 @@ func (p process) isExec() bool {
 	return isSolotick && slices.Contains(args, "exec")
 }
 
-// ownPipes returns the pipes that solotick has open, including the user's pipeline.
-func ownPipes() (pipes []os.FileInfo) {
+// ownInputs returns the inputs that a descendant can inherit from solotick: its standard input, and the pipes that
+// it has open, including the user's pipeline.
+func ownInputs() (inputs []os.FileInfo) {
 	paths, _ := filepath.Glob("/proc/self/fd/*") // the pattern is a constant
 	for _, path := range paths {
-		if file, err := os.Stat(path); err == nil && isPipe(file) {
-			pipes = append(pipes, file)
+		isStdin := filepath.Base(path) == "0"
+		if file, err := os.Stat(path); err == nil && (isStdin || isPipe(file)) {
+			inputs = append(inputs, file)
 		}
 	}
-	return pipes
+	return inputs
 }
 
 func isPipe(file os.FileInfo) bool { return file.Mode()&os.ModeNamedPipe != 0 }

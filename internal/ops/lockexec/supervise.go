@@ -112,13 +112,36 @@ func (s *supervisor) stop() {
 	// SIGTERM must still follow, because a SIGINT from kill reaches only solotick.
 	afterCtrlC := !s.NewProcessGroup && s.interrupted()
 	if afterCtrlC && s.lease.Err() == nil {
-		s.tree.terminateUninterrupted()
-		s.poll(s.Grace/2, s.tree.gone)
+		s.waitForCleanup(s.Grace / 2)
 	}
 
 	if s.lease.Err() == nil {
 		s.tree.terminate()
 		s.poll(time.Until(deadline), s.tree.gone)
+	}
+}
+
+// waitForCleanup gives the processes time to react to Ctrl-C. Those that Ctrl-C does not reach get SIGTERM only
+// after the command has exited, because its cleanup may need them, such as a tunnel or tee -i.
+func (s *supervisor) waitForCleanup(limit time.Duration) {
+	deadline := time.Now().Add(limit)
+	s.poll(limit, func() bool {
+		s.tree.track()
+		return s.commandExited()
+	})
+
+	if s.commandExited() && s.lease.Err() == nil {
+		s.tree.terminateUninterrupted()
+		s.poll(time.Until(deadline), s.tree.gone)
+	}
+}
+
+func (s *supervisor) commandExited() bool {
+	select {
+	case <-s.exited:
+		return true
+	default:
+		return false
 	}
 }
 

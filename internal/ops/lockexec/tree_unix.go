@@ -24,10 +24,10 @@ import (
 // Solotick's own group and children prove nothing, because they can include the user's pipeline.
 // For the same reason, solotick does not adopt orphans as a subreaper.
 type procTree struct {
-	root     process
-	group    int // the command's separate group; 0 if it has none, or the ID may have been reused
-	endpoint string
-	ownPipes []os.FileInfo
+	root      process
+	group     int // the command's separate group; 0 if it has none, or the ID may have been reused
+	endpoint  string
+	ownInputs []os.FileInfo
 
 	known      map[identity]bool // whether each process of the last search is a descendant
 	terminated map[identity]bool
@@ -44,7 +44,7 @@ func newTree(command *os.Process, ownGroup bool, endpoint string) tree {
 	root.session = session // the command may already have called setsid
 
 	t := &procTree{
-		root: root, endpoint: endpoint, ownPipes: ownPipes(),
+		root: root, endpoint: endpoint, ownInputs: ownInputs(),
 		known: map[identity]bool{}, terminated: map[identity]bool{}, readers: map[identity]bool{},
 	}
 	if ownGroup {
@@ -192,15 +192,18 @@ func (t *procTree) isFilter(p process, all []process) bool {
 	}
 
 	input, err := os.Stat(procPath(p.pid, "fd/0"))
-	if err != nil {
-		// A filter may close its input before it writes its last output, and Linux hides a privileged
-		// process's input. Exclude an idle background job, which a shell starts with SIGINT ignored.
+	if slices.ContainsFunc(t.ownInputs, func(own os.FileInfo) bool { return os.SameFile(own, input) }) {
+		return false
+	}
+
+	if err != nil || input.Mode().IsRegular() {
+		// Before its last output, a filter may close its input or reread it from a file. Linux also hides a
+		// privileged process's input. Exclude an idle background job, which a shell starts with SIGINT ignored.
 		orphan := !slices.ContainsFunc(all, func(other process) bool { return other.pid == p.parent })
 		return orphan && (p.busy || !p.ignoresSIGINT)
 	}
 
-	inherited := slices.ContainsFunc(t.ownPipes, func(own os.FileInfo) bool { return os.SameFile(own, input) })
-	t.readers[p.identity] = isPipe(input) && !inherited
+	t.readers[p.identity] = isPipe(input)
 	return t.readers[p.identity]
 }
 
