@@ -144,6 +144,11 @@ func TestDecide(t *testing.T) {
 		"began and never ended": {func(f *why.Facts) {
 			f.Runs = []events.Detail{events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM}, Began: tick2AM.Add(time.Second), LogStream: "s"}}
 		}, why.Died, rerun},
+		"no end recorded, and a later tick is completed": {func(f *why.Facts) {
+			f.Runs = []events.Detail{events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM}, Began: tick2AM.Add(time.Second), LogStream: "s"}}
+			f.State.Tick = tick2AM.Add(30 * time.Minute)
+			f.Since = []events.Detail{ended("completed", func(r *events.RunEnded) { r.Tick, r.Since = f.State.Tick, tick2AM })}
+		}, why.Died, rerun + " --force"},
 		"only the lock item has the result": {func(f *why.Facts) {
 			f.Runs = []events.Detail{events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM.Add(2 * time.Second), RequestID: "q"}, Began: tick2AM, TickSource: events.KindManual}}
 			f.Now = tick2AM.Add(time.Minute)
