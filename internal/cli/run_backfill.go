@@ -21,6 +21,9 @@ func (t *target) runTicks(ctx context.Context, client *operator.Client, j catalo
 		return t.retrySkipped(ctx, client, request, ticks[0], f)
 	}
 
+	if err := t.announceCoverage(ctx, client, request, selected, f); err != nil {
+		return err
+	}
 	if err := t.confirmTicks(ctx, client, j, ticks, f); err != nil {
 		return err
 	}
@@ -79,6 +82,34 @@ func (t *target) runTicks(ctx context.Context, client *operator.Client, j catalo
 		return err
 	}
 
+	return nil
+}
+
+// announceCoverage says which time a forced rerun will cover, because the flags select ticks, and a tick covers the
+// time before it. Its plan is only a preview: the job can change while the prompt waits.
+func (t *target) announceCoverage(ctx context.Context, client *operator.Client, r dispatch.RunRequest, selected selection, f runFlags) error {
+	if !f.force || !r.Job.CatchesUp() {
+		return nil
+	}
+
+	preview, err := dispatch.PlanBackfill(ctx, client, r, selected.ticks, selected.from, f.resend, f.resume)
+	if err != nil {
+		return err
+	}
+	covered, err := preview.Coverage(ctx, f.restart)
+	if err != nil || covered == nil {
+		return err
+	}
+
+	name := r.Job.Spec.Name
+	words := show.In(operator.Zone(r.Job))
+	if covered.Since.IsZero() {
+		t.warn(fmt.Sprintf("the rerun of %s has no known start, so it covers all time up to %s, and all earlier work may repeat", name, words.Tick(covered.Tick)))
+		return nil
+	}
+
+	text := fmt.Sprintf("The rerun of %s covers %s.", name, words.Interval("the time from ", covered.Since, covered.Tick))
+	fmt.Fprintln(t.Err, show.Clean(text))
 	return nil
 }
 

@@ -157,7 +157,11 @@ func (b *Backfill) Run(ctx context.Context, tick time.Time) (Ran, error) {
 		return Ran{}, err
 	}
 
-	since := b.since(ctx, s, tick)
+	since, note := b.since(ctx, s, tick)
+	if note != "" {
+		b.Report(note)
+	}
+
 	saved := false // an invocation has stored a cursor for the rerun of this tick
 	for attempt := 1; ; attempt++ {
 		// A tick that is not completed needs no turn at first, if the schedule's next run would do its work too.

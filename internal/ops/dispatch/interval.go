@@ -33,32 +33,31 @@ func (b *Backfill) addManualTick(from time.Time) {
 
 // since returns the start of a tick's interval, which is normally the previous tick. A single tick
 // also covers a gap that ends at it, and its original interval if it lost work there. If the result is
-// zero, the function chooses the start.
-func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) time.Time {
+// zero, the function chooses the start. The note is empty unless the rerun covers that original interval.
+func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) (_ time.Time, note string) {
 	due := tick
 	if tick.Equal(b.manual) { // its interval starts where that of the next due time does
 		due = b.Ticks[slices.IndexFunc(b.Ticks, tick.Before)]
 	}
 
 	since := b.client.PreviousTick(b.Job, due)
-	delivered := tick
+	delivered := b.delivered(ctx, s, tick)
 	if a := b.Job.Found; a != nil {
-		delivered = b.client.DeliveredTick(ctx, a, s, tick)
 		since = cmp.Or(b.completedInMinute(ctx, s, delivered), b.client.DeliveredTick(ctx, a, s, since))
 	}
 	if b.isRange {
-		return since
+		return since, ""
 	}
 
 	endsAtTick := func(end time.Time) bool { return end.Equal(tick) || end.Equal(delivered) }
 	if g := s.Gap; g != nil && endsAtTick(g.To) && !g.From.IsZero() {
-		return g.From
+		return g.From, ""
 	}
 
 	ignoredError := false
 	for _, e := range ListedFor(ctx, b.client, b.Job, []time.Time{tick}).Entries {
 		if e.Kind == health.KindGap && endsAtTick(e.Last) {
-			return e.Since
+			return e.Since, ""
 		}
 		ignoredError = ignoredError || e.Kind == health.KindIgnoredError
 	}
@@ -70,29 +69,37 @@ func (b *Backfill) since(ctx context.Context, s control.State, tick time.Time) t
 		return b.originalStart(start, ignoredError)
 	}
 
-	return since
+	return since, ""
+}
+
+// delivered returns the tick that the function has received for a due time.
+func (b *Backfill) delivered(ctx context.Context, s control.State, due time.Time) time.Time {
+	if b.Job.Found == nil {
+		return due
+	}
+	return b.client.DeliveredTick(ctx, b.Job.Found, s, due)
 }
 
 // noStart is how an event asks for an interval without a start. Earlier releases pass it to the handler.
 func noStart() time.Time { return time.Unix(1, 0) }
 
-// originalStart reports that a rerun covers the interval in which its tick lost work, and returns the
-// start for its event.
-func (b *Backfill) originalStart(start time.Time, ignoredError bool) time.Time {
+// originalStart returns the start for the event of a rerun that covers the interval in which its tick lost
+// work, and a note that says so.
+func (b *Backfill) originalStart(start time.Time, ignoredError bool) (_ time.Time, note string) {
 	text := "The tick skipped items, so the rerun covers its original interval, "
 	if ignoredError {
 		text = "The tick ignored an error, so the rerun covers its original interval, "
 	}
 	if !start.Equal(noStart()) {
-		b.Report(text + "from " + show.Moment(start, operator.Zone(b.Job)) + ".")
-		return start
+		return start, text + "from " + show.Moment(start, operator.Zone(b.Job)) + "."
 	}
-	b.Report(text + "which includes everything up to the tick.")
+
+	note = text + "which includes everything up to the tick."
 	// Without a start in the event, a function uses its default interval, and a job with After fails.
 	if spec := b.Job.Spec; b.Retries() || spec.ExpectedInterval > 0 || spec.After != "" {
-		return start
+		return start, note
 	}
-	return time.Time{}
+	return time.Time{}, note
 }
 
 // uncoveredEnd returns the end of the interval that remains to be run. That is the tick, unless a

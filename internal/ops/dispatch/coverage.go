@@ -1,0 +1,89 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Coverage is the time that a backfill's handlers process: after Since, up to and including Tick.
+type Coverage struct {
+	Since time.Time // zero if the start is unknown, so that all earlier work may repeat
+	Tick  time.Time
+}
+
+// Coverage predicts the time that the backfill will cover, and changes nothing. It assumes that the caller resumes
+// an unfinished rerun if it can, unless restart is true. The result is nil if no tick is completed, so that none is
+// rerun. The job must catch up, because other handlers see no interval.
+func (b *Backfill) Coverage(ctx context.Context, restart bool) (*Coverage, error) {
+	s, err := b.look(ctx)
+	if err != nil || !mustForce(s, b.Ticks[0]) {
+		return nil, err
+	}
+
+	covered := &Coverage{Tick: b.Ticks[len(b.Ticks)-1]}
+	if b.Job.Found != nil {
+		covered.Tick = b.client.TickToRun(ctx, b.Job, s, covered.Tick)
+	}
+	if s.Tick.IsZero() { // the lock item is invalid, so the job starts as if it had never run
+		return covered, nil
+	}
+
+	ticks := b.Ticks
+	if stored := b.rerunToResume(s, restart); stored != nil {
+		covered.Since = stored.Since
+		ticks = slices.DeleteFunc(slices.Clone(ticks), func(tick time.Time) bool { return !tick.After(stored.Tick) })
+	} else {
+		covered.Since = b.handlerSince(ctx, s, ticks[0])
+	}
+
+	// A tick that left work keeps its original interval, which can start before the range.
+	for _, tick := range ticks {
+		if since, found := b.undoneSince(s, tick); found && since.Before(covered.Since) {
+			covered.Since = since
+		}
+	}
+	return covered, nil
+}
+
+// rerunToResume returns the stored rerun that the backfill continues, or nil.
+func (b *Backfill) rerunToResume(s control.State, restart bool) *control.Rerun {
+	stored := unfinishedRerun(s)
+	if stored == nil || restart {
+		return nil
+	}
+	if b.owns(stored, b.Ticks[0]) || b.CanResume() {
+		return stored
+	}
+	return nil
+}
+
+// handlerSince returns the start that the handler receives in a new rerun of a tick, or zero if it receives none.
+func (b *Backfill) handlerSince(ctx context.Context, s control.State, tick time.Time) time.Time {
+	if since, found := b.undoneSince(s, tick); found {
+		return since
+	}
+
+	since, _ := b.since(ctx, s, tick)
+	interval := b.Job.Spec.ExpectedInterval
+	switch {
+	case since.Equal(noStart()):
+		return time.Time{}
+	case since.IsZero() && interval > 0:
+		return b.delivered(ctx, s, tick).Add(-interval)
+	}
+	return since
+}
+
+// undoneSince returns the original start of a tick that completed with work left. The function prefers that start
+// to the event's.
+func (b *Backfill) undoneSince(s control.State, tick time.Time) (_ time.Time, found bool) {
+	for _, u := range s.Undone {
+		if u.Ticks == 1 && b.sameTick(tick, u.Tick) {
+			return u.Since, true
+		}
+	}
+	return time.Time{}, false
+}
