@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 	"github.com/aws/smithy-go"
@@ -149,13 +150,13 @@ const (
 func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry) (missing int, err error) {
 	var permanentErrs []error
 	for delay, attempt := firstDelay, 1; ; delay, attempt = 2*delay, attempt+1 {
-		var retry []types.PutEventsRequestEntry
+		var failed []types.PutEventsRequestEntry
 		var transient, permanent error // the last error of each kind
 		for i, err := range b.put(ctx, entries) {
 			switch {
 			case err == nil:
 			case isTransient(err):
-				retry = append(retry, entries[i])
+				failed = append(failed, entries[i])
 				transient = err
 			default:
 				missing++
@@ -165,7 +166,8 @@ func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry
 		if permanent != nil {
 			permanentErrs = append(permanentErrs, permanent)
 		}
-		switch entries = retry; {
+		entries = failed
+		switch {
 		case len(entries) == 0:
 			return missing, errors.Join(permanentErrs...)
 		case attempt == maxAttempts:
@@ -203,7 +205,10 @@ func isTransient(err error) bool {
 	if !ok {
 		return !errors.Is(err, errNoID)
 	}
-	return api.ErrorFault() == smithy.FaultServer || awserr.HasCode(err, "InternalFailure", "InternalException", "ThrottlingException")
+
+	// A response such as status 502 has no fault, and the failure of a single entry has only a code.
+	sdkRetries := retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err) == aws.TrueTernary
+	return sdkRetries || api.ErrorFault() == smithy.FaultServer || awserr.HasCode(err, "InternalFailure", "InternalException")
 }
 
 func markMissingBus(err error) error {
