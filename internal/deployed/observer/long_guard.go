@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/wait"
@@ -188,7 +189,9 @@ func (g *guard) refreshed(ctx context.Context, aliasMoved time.Time) catalog.Job
 // and for a timeout or a server error, after which the function may still run.
 func isRejected(err error) bool {
 	api, responded := errors.AsType[smithy.APIError](err)
-	clientError := responded && api.ErrorFault() != smithy.FaultServer
+	response, hasStatus := errors.AsType[*smithyhttp.ResponseError](err)
+	serverStatus := hasStatus && response.HTTPStatusCode() >= 500 // a gateway's error has no fault
+	clientError := responded && api.ErrorFault() != smithy.FaultServer && !serverStatus
 	return errors.Is(err, errRejected) || clientError
 }
 

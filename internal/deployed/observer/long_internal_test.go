@@ -2,9 +2,11 @@ package observer
 
 import (
 	"errors"
+	"net/http"
 	"testing"
 
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/catalog"
@@ -25,6 +27,19 @@ func TestInvokeErrorsAboutFunction(t *testing.T) {
 	} {
 		if got := isAboutFunction(&smithy.GenericAPIError{Code: code}); got != want {
 			t.Errorf("isAboutFunction(%s) = %t, want %t", code, got, want)
+		}
+	}
+}
+
+// The SDK sets no fault on an error that the service's model lacks, such as a gateway's.
+func TestServerErrorIsNotRejectedInvocation(t *testing.T) {
+	for status, want := range map[int]bool{400: true, 429: true, 500: false, 502: false, 503: false, 504: false} {
+		err := &smithyhttp.ResponseError{
+			Response: &smithyhttp.Response{Response: &http.Response{StatusCode: status}},
+			Err:      &smithy.GenericAPIError{Code: "UnknownError"},
+		}
+		if got := isRejected(err); got != want {
+			t.Errorf("status %d: isRejected = %t, want %t", status, got, want)
 		}
 	}
 }
