@@ -345,7 +345,7 @@ func (f *Function) checkRuntime() {
 		f.warn("runtime", "its code must call "+wrapCall+", because "+describe.Spec+" has no name")
 	case f.Runtime == "":
 		rejectOrWarn("runtime", "a container image cannot use layers: "+adoptGo+"; in another language, the image must contain and start "+describe.WrapperPath)
-	case mayBeGo(f.Runtime): // an OS-only runtime, or go1.x
+	case startsExecutable(f.Runtime):
 		rejectOrWarn("runtime", fmt.Sprintf("runtime %s ignores %s: %s; in another language, its bootstrap must start %s", f.Runtime, describe.WrapperVariable, adoptGo, describe.WrapperPath))
 	default:
 		f.warn("runtime", fmt.Sprintf("runtime %s may ignore %s and run without the lock", f.Runtime, describe.WrapperVariable))
@@ -376,9 +376,15 @@ func isShared(table string) bool {
 	return table == installation.Name || strings.HasSuffix(table, ":table/"+installation.Name)
 }
 
-// mayBeGo reports whether a runtime can run a Go program. A container image has no runtime.
+// mayBeGo reports whether a runtime can run a Go program. A container image has no runtime, and every
+// customer-managed runtime has the name "custom".
 func mayBeGo(runtime string) bool {
-	return runtime == "" || runtime == "go1.x" || strings.HasPrefix(runtime, "provided")
+	return runtime == "" || runtime == "custom" || startsExecutable(runtime)
+}
+
+// startsExecutable reports whether a runtime starts the function's own executable, and so ignores wrapper scripts.
+func startsExecutable(runtime string) bool {
+	return runtime == "go1.x" || strings.HasPrefix(runtime, "provided")
 }
 
 // startsWrapper reports whether a runtime is known to support wrapper scripts. The part of its name

@@ -1,6 +1,7 @@
 package discovery_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -81,5 +82,35 @@ func TestCandidatesIncludeUnmonitoredJobWithAfter(t *testing.T) {
 	}
 	if found := find(t, a, discovery.Query{}); len(found) != 0 {
 		t.Errorf("got the jobs %v, want none", found)
+	}
+}
+
+// A customer-managed runtime has the name "custom", and can run any language.
+func TestFindRecognizesGoOnEachRuntime(t *testing.T) {
+	for runtime, isGo := range map[string]bool{"provided.al2": true, "provided.al2023": true, "go1.x": true, "": true, "custom": true, "python3.13": false} {
+		for _, spec := range []string{"{}", `{"name": "report"}`} {
+			a := accounttest.New()
+			a.Go("report", spec)["Runtime"] = runtime
+			found, err := discovery.Find(t.Context(), a.Config(), discovery.Query{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := len(found) == 1 && found[0].Go && found[0].Adopted; got != isGo {
+				t.Errorf("runtime %q with %s: found a Go function: %t, want %t", runtime, spec, got, isGo)
+			}
+		}
+	}
+}
+
+func TestCustomRuntimeMayStartWrapper(t *testing.T) {
+	a := accounttest.New()
+	a.Adopted("report")["Runtime"] = "custom"
+	found, err := discovery.Find(t.Context(), a.Config(), discovery.Query{})
+	if err != nil || len(found) != 1 {
+		t.Fatalf("found %v, error %v", found, err)
+	}
+
+	if f := found[0]; f.Go || !f.Adopted || !strings.Contains(fmt.Sprint(f.Problems()), "runtime custom may ignore") {
+		t.Errorf("got %+v", f)
 	}
 }
