@@ -96,11 +96,14 @@ func (o Origin) Apply(in Incident, u Update) (Incident, bool) {
 	return o.queue(in, record, u), true
 }
 
-// hasProblem reports whether the job's state needs an open incident. It is false if the job is paused
-// or could not be read, because the stored state may then be out of date.
+// hasProblem reports whether the job's state needs an open incident. It is false if the stored state may be out of
+// date: the job is paused, could not be read, or has a trigger that works again. The message about that trigger
+// can still be unsent after the resolve event.
 func (u Update) hasProblem() bool {
-	state := u.After.State
-	return state != Healthy && state != Disappeared && !u.Observation.Paused && !u.Observation.readFailed()
+	r := u.After
+	o := u.Observation
+	triggerIsBack := r.triggerWasOff() && r.LostAt == 0 && !o.Disabled && o.Trigger == "" // a lost job has no observation
+	return r.State != Healthy && r.State != Disappeared && !o.Paused && !o.readFailed() && !triggerIsBack
 }
 
 // advancedRecord returns the incident's copy of the record, advanced by this check. The copy dates from the

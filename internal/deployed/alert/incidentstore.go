@@ -45,7 +45,7 @@ func (s Incidents) Load(ctx context.Context) (map[string]Incident, error) {
 // Exclusively calls publish, unless another check is publishing events. It does not wait for
 // [Store.Exclusively], or delay it.
 func (s Incidents) Exclusively(ctx context.Context, publish func(context.Context) error) error {
-	return s.store.inTurn(ctx, publish)
+	return s.store.Exclusively(ctx, func(ctx context.Context) (bool, error) { return false, publish(ctx) })
 }
 
 // Change stores the result of change, if change reports true. If another check has written the

@@ -39,29 +39,37 @@ type Topic struct {
 }
 
 // Batches groups the changes of one poll into messages: one for each change, or a single summary if
-// there are more than maxSeparate. A change with the commands for an outage always gets its own message. Those
-// messages come last, so that they cannot delay a page.
+// there are more than maxSeparate. A change with the commands for an outage always gets its own message. The
+// messages that [Record.CanWait] come last, so that they cannot delay a page.
 func Batches(changes []Record) (batches [][]Record) {
-	var ordinary, separate []Record
+	var ordinary, pages, later []Record
 	for _, r := range changes {
-		if r.notices != nil && r.notices.separate {
-			separate = append(separate, r)
-		} else {
+		switch {
+		case r.CanWait():
+			later = append(later, r)
+		case r.needsOwnMessage():
+			pages = append(pages, r)
+		default:
 			ordinary = append(ordinary, r)
 		}
 	}
 
 	if len(ordinary) > maxSeparate {
 		batches = append(batches, ordinary)
-	} else {
-		separate = append(ordinary, separate...)
+		ordinary = nil
 	}
 
-	for _, r := range separate {
+	for _, r := range slices.Concat(ordinary, pages, later) {
 		batches = append(batches, []Record{r})
 	}
 	return batches
 }
+
+func (r Record) needsOwnMessage() bool { return r.notices != nil && r.notices.separate }
+
+// CanWait reports whether the record's alert has the commands for an outage, and is not a page. One check can
+// have such an alert for every job.
+func (r Record) CanWait() bool { return r.needsOwnMessage() && Incident{}.action(r) != Trigger }
 
 // Publish sends one SNS message for a batch of changes. HTTPS subscribers receive it in the
 // custom notification format of AWS's chat integration, because that integration ignores plain

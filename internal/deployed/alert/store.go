@@ -14,6 +14,15 @@ const (
 	maxTurn    = time.Minute // limits how long a writer that crashed blocks the others
 )
 
+// SNS suspends an email subscription that receives more than ten messages a second. The writer's turn limits all
+// invocations of an observer to half of that rate, which leaves room for alarms and other publishers.
+const (
+	// MessagesPerTurn is the most messages that a writer may send in one turn.
+	MessagesPerTurn = 5
+	// Cooldown is how long the turn stays taken after a writer has sent messages.
+	Cooldown = time.Second
+)
+
 // Store keeps one item per job. The partition key is "ALERT#" plus Scope, and the sort key is
 // the job's lock name.
 type Store struct {
@@ -36,38 +45,34 @@ func (s Store) Load(ctx context.Context) (map[string]Record, error) {
 	return records, nil
 }
 
-// Exclusively calls write with the current records, while no other poll does. If another poll is
-// writing, Exclusively does nothing, and the next poll finds any change that remains.
-func (s Store) Exclusively(ctx context.Context, write func(context.Context, map[string]Record) error) error {
-	return s.inTurn(ctx, func(ctx context.Context) error {
-		records, err := s.Load(ctx)
-		if err != nil {
-			return err
-		}
-		return write(ctx, records)
-	})
+// Exclusively calls write while it holds the writer's turn. If the turn is taken, Exclusively does nothing and
+// returns nil. If write reports that it has tried to send a message, the next turn starts only after [Cooldown].
+// Exclusively does not wait for that time.
+func (s Store) Exclusively(ctx context.Context, write func(context.Context) (sent bool, _ error)) error {
+	now := time.Now()
+	end := now.Add(maxTurn)
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+
+	acquired, err := s.Table.TakeTurn(ctx, s.turnKey(), "writer", now, end)
+	if !acquired {
+		return err // nil if another writer has the turn
+	}
+
+	sent, err := write(ctx)
+	if sent {
+		_, _ = s.Table.TakeTurn(ctx, s.turnKey(), "writer", end, time.Now().Add(Cooldown)) // after an error, the turn expires
+	} else {
+		s.Table.EndTurn(ctx, s.turnKey(), "writer", end)
+	}
+	return err
 }
 
 // Keys returns the partition keys of the store's items, without those of its [Incidents].
 func (s Store) Keys() []string { return []string{keyPrefix + s.Scope, s.turnKey()} }
 
-// turnKey returns the partition key of the lock that writers take; see [Store.inTurn].
+// turnKey returns the partition key of the lock that writers take; see [Store.Exclusively].
 func (s Store) turnKey() string { return keyPrefix + s.Scope + "#writer" }
-
-// inTurn calls write while it holds the store's turn, a lock that expires after maxTurn. If another
-// writer has the turn, inTurn returns nil without calling write.
-func (s Store) inTurn(ctx context.Context, write func(context.Context) error) error {
-	now := time.Now()
-	end := now.Add(maxTurn)
-	ctx, cancel := context.WithDeadline(ctx, end)
-	defer cancel()
-	acquired, err := s.Table.TakeTurn(ctx, s.turnKey(), "writer", now, end)
-	if !acquired {
-		return err // nil if another writer has the turn
-	}
-	defer s.Table.EndTurn(ctx, s.turnKey(), "writer", end)
-	return write(ctx)
-}
 
 // Save stores a record. If the record's State is Disappeared, Save deletes the stored item
 // instead.

@@ -3,19 +3,16 @@ package observer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -25,6 +22,8 @@ type Alerts interface {
 	Load(ctx context.Context) (map[string]alert.Record, error)
 	// report reports the result of a check, and returns counts for its summary.
 	report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error)
+	// finish sends the messages that report has left. It can take most of the invocation's time.
+	finish(ctx context.Context, o *Observer, c *check) error
 	onEvent(ctx context.Context, o *Observer, d events.Detail)
 	// router returns nil if alerts are not published as events.
 	router() *router
@@ -118,9 +117,9 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	return ch
 }
 
-// report queues the check's alert events, sends its SNS messages and stores the changed records. It
-// returns the numbers of failing and overdue jobs, even after an error. If another check is writing
-// records, report sends and stores nothing, and the next check finds the changes again.
+// report queues the check's alert events, and uses one turn to send the most urgent SNS messages and to store the
+// changed records. It never waits for the turn, and leaves the rest to [Messages.finish]. It returns the numbers of
+// failing and overdue jobs, even after an error.
 func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Attr, error) {
 	ch := o.findChanges(ctx, c)
 	count := map[alert.State]int{}
@@ -129,46 +128,14 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 	}
 	counts := []slog.Attr{slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
 	reopened := m.events.queue(ctx, c, ch.updates)
-	toPublish := ch.publish
-	storeOnly := slices.Concat(ch.storeOnly, reopened)
-	if len(toPublish)+len(storeOnly) == 0 {
+
+	box := &outbox{known: c.known, publish: ch.publish, storeOnly: slices.Concat(ch.storeOnly, reopened)}
+	if box.empty() {
 		return counts, nil
 	}
-	return counts, m.Exclusively(ctx, func(ctx context.Context, current map[string]alert.Record) error {
-		// Skip a job whose record has changed since this poll read it, because a concurrent poll has reported it.
-		stale := func(r alert.Record) bool { return current[r.Job.Name] != c.known[r.Job.Name] }
-		var failures []error
-		for _, batch := range alert.Batches(slices.DeleteFunc(toPublish, stale)) {
-			failures = append(failures, m.publish(ctx, o, batch))
-		}
-		save := func(r alert.Record) error { return m.Save(ctx, r) }
-		failures = append(failures, writeEach(ctx, slices.DeleteFunc(storeOnly, stale), save)...)
-		return errors.Join(failures...)
-	})
-}
-
-// publish sends one SNS message for a batch of jobs. It then saves their states, so that the next
-// poll does not repeat the alert. If the message fails, it saves nothing, so the next poll retries.
-func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record) error {
-	if err := m.Publisher.Publish(ctx, batch); err != nil {
-		return err
-	}
-	errs := writeEach(ctx, batch, func(r alert.Record) error {
-		change, reason := r.Change()
-		o.Logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", change.String()), slog.String("reason", reason))
-		// Mark the job as disabled. If it reappears, the ticks during its absence then do not count
-		// as missed.
-		if r.State == alert.Disappeared {
-			off := func(w history.Watched) history.Watched {
-				return history.Watched{Rhythm: overdue.Disabled, Tracked: w.Tracked}
-			}
-			if _, err := o.History.UpdateWatched(ctx, r.Job.Name, off); err != nil {
-				return err
-			}
-		}
-		return m.Save(ctx, r)
-	})
-	return errors.Join(errs...)
+	c.outboxes = append(c.outboxes, box)
+	_, err := m.takeTurn(ctx, o, box, 0)
+	return counts, err
 }
 
 // startedTickFirst makes [alert.Observation.Problem] prefer the problem of a started tick to a disabled
@@ -180,6 +147,8 @@ const startedTickFirst = true
 type alarms struct{}
 
 func (alarms) router() *router { return nil }
+
+func (alarms) finish(context.Context, *Observer, *check) error { return nil }
 
 // Load returns an empty map, because alarms store no state. A nil map would make a check skip its report.
 func (alarms) Load(context.Context) (map[string]alert.Record, error) {

@@ -55,10 +55,11 @@ type check struct {
 	// incidents holds the incidents after [router.queue], by lock name. It is nil if the check has not
 	// read them, or if a read or write failed.
 	incidents map[string]alert.Incident
+	outboxes  []*outbox // one for each report that has found changes
 }
 
 // checkJobs handles an event from the observer's schedule. The list argument is the event's list of
-// jobs. It runs a full check or a check of unfinished ticks, and then publishes the queued alert events.
+// jobs. It runs a full check or a check of unfinished ticks.
 // Only an invalid list or a failed full check returns an error.
 //
 // A full check logs each overdue job and then a summary. One alarm fires on a "job overdue" line, and
@@ -82,18 +83,14 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 	case !in.Full():
 		// Only log an error. The next check comes as soon as Lambda's retry would, and the full check
 		// reports errors that persist.
-		c, err := o.pollUnfinished(ctx, in)
-		if err != nil {
+		if err := o.pollUnfinished(ctx, in); err != nil {
 			o.Logger.LogAttrs(ctx, slog.LevelWarn, "unfinished ticks not checked", slog.String("error", err.Error()))
 			o.probeTable(ctx)
 		}
-		_ = o.Alerts.router().flush(ctx, c) // flush logs its errors
 		return nil
 	}
 
-	c, pollErr := o.poll(ctx, in)
-	flushErr := o.Alerts.router().flush(ctx, c)
-	if err := errors.Join(pollErr, flushErr); err != nil {
+	if err := o.poll(ctx, in); err != nil {
 		o.probeTable(ctx)
 		return fmt.Errorf("observer: %w", err)
 	}
@@ -105,12 +102,10 @@ func (o *Observer) checkJobs(ctx context.Context, event, list json.RawMessage) e
 // input.
 func (o *Observer) Check(ctx context.Context, full bool) error {
 	if full {
-		_, err := o.poll(ctx, overdue.Input{})
-		return err
+		return o.poll(ctx, overdue.Input{})
 	}
 	betweenFullChecks := time.Time{}.Add(overdue.WorkEvery) // a time for which [overdue.Input.Full] is false
-	_, err := o.pollUnfinished(ctx, overdue.Input{Time: betweenFullChecks.Format(time.RFC3339)})
-	return err
+	return o.pollUnfinished(ctx, overdue.Input{Time: betweenFullChecks.Format(time.RFC3339)})
 }
 
 // polledJob is the result of checking a job. If err is set, the result is incomplete.
@@ -119,7 +114,8 @@ type polledJob struct {
 	job      catalog.Job
 	schedule scheduleState
 	at       time.Time
-	assessed bool // the lock was read, and Report is set
+	assessed bool         // the lock was read, and Report is set
+	input    health.Input // of Report
 	err      error
 }
 
@@ -140,8 +136,8 @@ func (o *Observer) startCheck(ctx context.Context, in overdue.Input) (*check, er
 
 // poll makes a full check: it reads all jobs, and then resumes unfinished ticks and sends alerts. Each
 // part runs even if another part fails. It logs the summary only if every part succeeded and discovery
-// keeps up, because a missing summary raises an alarm. The check is valid even after an error.
-func (o *Observer) poll(ctx context.Context, in overdue.Input) (*check, error) {
+// keeps up, because a missing summary raises an alarm.
+func (o *Observer) poll(ctx context.Context, in overdue.Input) error {
 	c, listErr := o.startCheck(ctx, in)
 	known, loadErr := o.Alerts.Load(ctx)
 	c.full = true
@@ -158,12 +154,15 @@ func (o *Observer) poll(ctx context.Context, in overdue.Input) (*check, error) {
 	o.logHealth(ctx, c)
 	counts, actErr := o.act(ctx, c)
 	storeErr := o.storeLost(ctx, c)
-	err := errors.Join(actErr, listErr, loadErr, lostErr, storeErr)
+	stuckErr := o.Alerts.router().flush(ctx, c) // before the paced messages, which must not delay a pager
+	sendErr := o.Alerts.finish(ctx, o, c)
+
+	err := errors.Join(actErr, listErr, loadErr, lostErr, storeErr, sendErr)
 	if err == nil && !c.behind {
 		summary := append([]slog.Attr{slog.Int("jobs", len(c.polled))}, counts...)
 		o.Logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", summary...)
 	}
-	return c, err
+	return errors.Join(err, stuckErr)
 }
 
 // addMissing handles the known jobs that are neither listed nor lost. If discovery may have missed such
@@ -209,7 +208,7 @@ func addUpstream(polled []polledJob) {
 // pollUnfinished reads the lock of each long job. It resumes and alerts like [Observer.poll], but only
 // for the jobs that have an unfinished tick or could not be read. It also starts an idle job with After
 // if its upstream jobs have completed a tick. It logs no summary.
-func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) (*check, error) {
+func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) error {
 	c, listErr := o.startCheck(ctx, in)
 	long := slices.DeleteFunc(slices.Clone(c.Jobs), func(j catalog.Job) bool { return j.Spec.FinishWithin == 0 })
 	errs := make([]error, len(long))
@@ -227,10 +226,14 @@ func (o *Observer) pollUnfinished(ctx context.Context, in overdue.Input) (*check
 	if len(c.polled) > 0 {
 		var loadErr error
 		c.known, loadErr = o.Alerts.Load(ctx)
+		c.polled = wait.Each(c.polled, concurrentChecks, func(_ int, p polledJob) polledJob { return o.withUnreportedOutage(ctx, c, p) })
 		_, err := o.act(ctx, c)
 		errs = append(errs, err, loadErr)
 	}
-	return c, errors.Join(append(errs, listErr)...)
+
+	_ = o.Alerts.router().flush(ctx, c) // flush logs its errors
+	sendErr := o.Alerts.finish(ctx, o, c)
+	return errors.Join(append(errs, listErr, sendErr)...)
 }
 
 // act resumes the jobs' unfinished ticks and concurrently sends alerts. It then alerts about the jobs
@@ -310,7 +313,8 @@ func (o *Observer) checkJob(ctx context.Context, c *check, j catalog.Job) polled
 	}
 
 	shouldHaveFired := p.err == nil && p.schedule.fires
-	p = o.withLostWork(ctx, c, p, in)
+	p.input = in
+	p = o.withLostWork(ctx, c, p)
 	if !shouldHaveFired {
 		p.Undelivered = time.Time{} // so that the observer does not start the tick
 	}

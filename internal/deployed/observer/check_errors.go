@@ -72,5 +72,6 @@ func (o *Observer) reportFailures(ctx context.Context, c *check, failures []stri
 	followUp.known = known
 	_, err = o.Alerts.report(ctx, o, followUp)
 	c.incidents = followUp.incidents
+	c.outboxes = append(c.outboxes, followUp.outboxes...)
 	return err
 }

@@ -78,11 +78,12 @@ func (o *Observer) readHistory(ctx context.Context, job string, queries []histor
 // withLostWork assesses a job again with its stored evidence of lost work, in a full check. If the job
 // tracks missed ticks, it then updates the ledger. Otherwise it looks for an unreported gap. It reads
 // nothing in another check, or if p.err is already set. A failed request sets the result's err.
-func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, in health.Input) polledJob {
+func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob) polledJob {
 	p.Full = c.full
 	if !c.full || p.err != nil {
 		return p
 	}
+	in := p.input
 	in.Evidence = o.Records.ReadForCheck(ctx, in)
 	p.Report = health.Assess(in)
 	switch {
@@ -95,6 +96,24 @@ func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob, in h
 	}
 	if p.err == nil {
 		p.Outage, p.err = o.endedOutage(ctx, c, p)
+	}
+	return p
+}
+
+// withUnreportedOutage sets a job's Outage in a check of unfinished ticks. A full check may have left the outage's
+// message unsent, and any other change of the job's state would then lose its commands.
+func (o *Observer) withUnreportedOutage(ctx context.Context, c *check, p polledJob) polledJob {
+	if _, ended := c.known[p.job.Spec.Name].EndedOutage(p.Observation, p.job.Entry()); !ended || p.err != nil {
+		return p
+	}
+
+	in := p.input
+	in.Evidence = o.Records.ReadForCheck(ctx, in)
+	withEvidence := p
+	withEvidence.Report = health.Assess(in)
+	p.err = withEvidence.MissedUnread
+	if p.err == nil {
+		p.Outage, p.err = o.endedOutage(ctx, c, withEvidence)
 	}
 	return p
 }

@@ -1,0 +1,124 @@
+package observer
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/deployed/alert"
+	"github.com/solotick/solotick/internal/overdue"
+)
+
+const (
+	// urgentRetry is the time between the attempts to get the turn for an urgent message.
+	urgentRetry = 200 * time.Millisecond
+	// turnInterval is the time between any other attempts. After a check's own turn, it leaves the turn free for
+	// longer than urgentRetry, so that another check's page goes next.
+	turnInterval = alert.Cooldown + 300*time.Millisecond
+	// turnBudget limits how long a turn starts messages that can wait, so that slow requests do not block a page.
+	turnBudget = time.Second
+	// finishReserve is the part of an invocation's time in which [Messages.finish] starts no turn.
+	finishReserve = 10 * time.Second
+)
+
+// outbox holds the records that a report has yet to publish or store. It exists only in memory: a job's stored record
+// changes after its message is sent, so the next check finds any unsent change again, even in an earlier release.
+type outbox struct {
+	known              map[string]alert.Record // the stored records that the report was based on
+	publish, storeOnly []alert.Record
+}
+
+func (b *outbox) empty() bool { return len(b.publish)+len(b.storeOnly) == 0 }
+
+func (b *outbox) urgent() bool {
+	return slices.ContainsFunc(b.publish, func(r alert.Record) bool { return !r.CanWait() })
+}
+
+// finish sends the rest of a check's messages, in as many turns as they need. It stops at the first error. Near the
+// end of the invocation, it stops without an error.
+func (m Messages) finish(ctx context.Context, o *Observer, c *check) error {
+	for _, box := range slices.Backward(c.outboxes) { // a second report has only pages
+		for !box.empty() {
+			if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < finishReserve {
+				o.Logger.LogAttrs(ctx, slog.LevelWarn, "alerts left for the next check", slog.Int("jobs", len(box.publish)))
+				break
+			}
+
+			gotTurn, err := m.takeTurn(ctx, o, box, turnBudget)
+			switch {
+			case err != nil:
+				return err
+			case box.empty():
+			case !gotTurn && box.urgent():
+				wait.For(ctx, urgentRetry) // the next turn reports a cancellation
+			default:
+				wait.For(ctx, turnInterval)
+			}
+		}
+	}
+	return nil
+}
+
+// takeTurn sends an outbox's first messages and stores its other records, unless the writer's turn is taken. It
+// starts a message that can wait only within the budget. It removes each record that it has handled, even if a
+// request for that record has failed.
+func (m Messages) takeTurn(ctx context.Context, o *Observer, box *outbox, budget time.Duration) (gotTurn bool, _ error) {
+	err := m.Exclusively(ctx, func(ctx context.Context) (sent bool, _ error) {
+		gotTurn = true
+		current, err := m.Load(ctx)
+		if err != nil {
+			return false, err
+		}
+
+		// Skip a job whose record has changed since this poll read it, because a concurrent poll has reported it.
+		stale := func(r alert.Record) bool { return current[r.Job.Name] != box.known[r.Job.Name] }
+		batches := alert.Batches(slices.DeleteFunc(box.publish, stale))
+		storeOnly := slices.DeleteFunc(box.storeOnly, stale)
+
+		var failures []error
+		began := time.Now()
+		for range min(len(batches), alert.MessagesPerTurn) {
+			if batches[0][0].CanWait() && time.Since(began) >= budget {
+				break
+			}
+			failures = append(failures, m.publish(ctx, o, batches[0]))
+			batches = batches[1:]
+			sent = true
+		}
+		box.publish = slices.Concat(batches...)
+		box.storeOnly = nil
+
+		save := func(r alert.Record) error { return m.Save(ctx, r) }
+		failures = append(failures, writeEach(ctx, storeOnly, save)...)
+		return sent, errors.Join(failures...)
+	})
+	return gotTurn, err
+}
+
+// publish sends one SNS message for a batch of jobs. It then saves their states, so that the next
+// poll does not repeat the alert. If the message fails, it saves nothing, so the next poll retries.
+func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record) error {
+	if err := m.Publisher.Publish(ctx, batch); err != nil {
+		return err
+	}
+	errs := writeEach(ctx, batch, func(r alert.Record) error {
+		change, reason := r.Change()
+		o.Logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", change.String()), slog.String("reason", reason))
+		// Mark the job as disabled. If it reappears, the ticks during its absence then do not count
+		// as missed.
+		if r.State == alert.Disappeared {
+			off := func(w history.Watched) history.Watched {
+				return history.Watched{Rhythm: overdue.Disabled, Tracked: w.Tracked}
+			}
+			if _, err := o.History.UpdateWatched(ctx, r.Job.Name, off); err != nil {
+				return err
+			}
+		}
+		return m.Save(ctx, r)
+	})
+	return errors.Join(errs...)
+}
