@@ -73,7 +73,7 @@ func TestManualSamples(t *testing.T) {
 	_, err := iam.NewFromConfig(a.cfg).AttachRolePolicy(t.Context(), &iam.AttachRolePolicyInput{RoleName: aws.String("billing"), PolicyArn: &stack.Policy})
 	a.check(err)
 
-	a.shell(a.sample("deploy.md", "commands: subscribe", "ARN", stack.Topic))
+	a.shell(a.sample("alerts.md", "commands: subscribe", "ARN", stack.Topic))
 	a.wantShell("aws sns list-subscriptions-by-topic --topic-arn "+stack.Topic+" | jq -r '.Subscriptions[].Endpoint'", "you@example.com")
 
 	a.enableTriggers()

@@ -8,6 +8,7 @@ import (
 	"maps"
 
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/shell"
 )
 
 // snippets holds the lines that users add to a function. integration/adoption tests them.
@@ -30,6 +31,9 @@ type Result struct {
 	Verified bool `json:"verified"`
 
 	email string
+	// resubscribe is the command that subscribes the email address again. It is empty for a new address, because
+	// SNS sends a confirmation email only when CloudFormation creates the subscription.
+	resubscribe string
 }
 
 // String lists the ARNs and the lines to add to a function.
@@ -38,8 +42,10 @@ func (r Result) String() string {
 	switch {
 	case r.StackTopic != "":
 		alerts = "Alarms also go to the installation's own topic, " + r.StackTopic + ". Subscribe to it to learn if alerts cannot be sent."
+	case r.resubscribe != "":
+		alerts = "The email address is unchanged, so SNS sends no new confirmation. If alerts do not reach " + r.email + ", subscribe it again:\n  " + r.resubscribe
 	case r.email != "":
-		alerts = "Alerts go to " + r.email + " after you confirm the subscription email."
+		alerts = "Alerts go to " + r.email + " after you confirm the subscription email. It expires in 48 hours."
 	}
 	if r.Dashboard != "" {
 		alerts += "\nThe dashboard shows each job's health: " + r.Dashboard
@@ -102,6 +108,9 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 	}
 	if p.settings[installation.AlertTopic] != "" {
 		r.StackTopic = s.outputs[installation.StackTopicOutput]
+	}
+	if r.StackTopic == "" && r.email != "" && !p.changes(installation.AlertEmail) {
+		r.resubscribe = shell.Line("aws", "sns", "subscribe", "--region", a.region, "--topic-arn", r.Topic, "--protocol", "email", "--notification-endpoint", r.email)
 	}
 	return r, nil
 }

@@ -295,6 +295,7 @@ func (f *fake) store(s *fakeStack, template string, parameters []types.Parameter
 	s.Outputs = []types.Output{
 		{OutputKey: aws.String(installation.FunctionOutput), OutputValue: aws.String(probeARN)},
 		{OutputKey: aws.String(installation.VersionOutput), OutputValue: &version},
+		{OutputKey: aws.String(installation.TopicOutput), OutputValue: aws.String("alert-topic")},
 		{OutputKey: aws.String(installation.StackTopicOutput), OutputValue: aws.String("own-topic")},
 	}
 }
