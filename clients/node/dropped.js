@@ -19,37 +19,45 @@ const checked = new Set();
 function warnIfResultDropped() {
   try {
     // Test runners and source maps correct the text of a stack, so it refers to the files on disk.
-    const frame = new Error().stack?.match(/^\s+at .*/gm)?.[callerFrame];
-    if (!frame || checked.has(frame)) return;
-    checked.add(frame);
-    const [, file, line, column] = /at (?:[^(/]*\()?(.+):(\d+):(\d+)\)?$/.exec(frame) ?? [];
-    if (file) check(file.startsWith("file:") ? url.fileURLToPath(file) : file, Number(line), Number(column));
+    const [caller = "", outer = ""] = new Error().stack?.match(/^\s+at .*/gm)?.slice(callerFrame) ?? [];
+    check(caller, "run", ["items", "pages"]);
+    if (/\beach \(/.test(caller)) check(outer, "calendar", ["each"]); // a minifier can rename the class
   } catch {
     // The check must never fail a run.
   }
 }
 
-/** @param {string} file @param {number} line @param {number} column */
-function check(file, line, column) {
-  const method = findLoop(readFileSync(file, "utf8"), line, column);
+/**
+ * Warns if the statement of a stack frame drops the result of one of an object's loops.
+ * @param {string} frame @param {string} object @param {string[]} loops
+ */
+function check(frame, object, loops) {
+  if (checked.has(frame)) return;
+  checked.add(frame);
+
+  const [, location, line, column] = /at (?:[^(/]*\()?(.+):(\d+):(\d+)\)?$/.exec(frame) ?? [];
+  if (!location) return;
+  const file = location.startsWith("file:") ? url.fileURLToPath(location) : location;
+
+  const method = findLoop(readFileSync(file, "utf8"), Number(line), Number(column), loops);
   if (!method || !startsStatement(method) || !dropsResultAndContinues(method)) return;
   // Some test runners fail a test that calls console.warn.
   process.stderr.write(`solotick: ${file}:${line}: the result of ${method.text} is dropped, so the code after it also runs if the loop is unfinished: ` +
-    `write \`if (!(await run.${method.text}(...))) return;\`\n`);
+    `write \`if (!(await ${object}.${method.text}(...))) return;\`\n`);
 }
 
 /**
  * Returns the first name of a loop on a line, from a column. A source map can give the statement's column.
- * @param {string} source @param {number} line @param {number} column
+ * @param {string} source @param {number} line @param {number} column @param {string[]} loops
  */
-function findLoop(source, line, column) {
+function findLoop(source, line, column, loops) {
   const lines = source.split("\n", line);
   const end = lines.join("\n").length;
   const start = end - (lines.at(-1) ?? "").length + column - 1;
   const from = firstOffset(source, start);
   if (from === undefined) return undefined;
   const tokens = tokenize(source.slice(from, start + reach));
-  return tokens.find((token) => token.start >= start - from && token.start < end - from && ["items", "pages"].includes(token.text));
+  return tokens.find((token) => token.start >= start - from && token.start < end - from && loops.includes(token.text));
 }
 
 /**

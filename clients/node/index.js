@@ -13,16 +13,19 @@
 // both import and require, so a FakeRun or a Skip works across the two.
 "use strict";
 
+const { Calendar } = require("./calendar.js");
 const { FakeRun } = require("./fake.js");
 const { current, RetryAfter, Run, RunError, Skip } = require("./run.js");
 const { marshal } = require("./writes.js");
 
+/** @typedef {import("./calendar.js").Period} Period */
 /** @typedef {import("./writes.js").Write} Write */
 /**
  * @template T
  * @typedef {import("./run.js").Loop<T>} Loop
  */
 
+exports.Calendar = Calendar;
 exports.current = current;
 exports.FakeRun = FakeRun;
 exports.marshal = marshal;

@@ -11,7 +11,7 @@ import sys
 import warnings
 from contextlib import suppress
 
-_LOOPS = ("items", "pages")
+_LOOPS = {"items": "run.items", "pages": "run.pages", "each": "calendar.each"}
 _CALLER = 3  # the frames are this module's, _loop, items or pages, and then their caller
 
 
@@ -19,6 +19,8 @@ def warn_if_result_dropped() -> None:
     """Checks the statement that started a loop. Only the method _loop may call it."""
     with suppress(Exception):  # the check must never fail a run
         caller = sys._getframe(_CALLER)
+        if caller.f_globals.get("__package__") == __package__:  # Calendar.each
+            caller = sys._getframe(_CALLER + 1)
         _check(caller.f_code.co_filename, caller.f_lineno)
 
 
@@ -33,7 +35,7 @@ def _check(file: str, line: int) -> None:
         if method and _does_work(_next_statement(statement, parents)):
             warning = UserWarning(
                 f"solotick: the result of {method} is dropped, so the code after it also runs if the loop is unfinished: "
-                f"write `if not run.{method}(...): return`"
+                f"write `if not {_LOOPS[method]}(...): return`"
             )
             # Unlike warn, showwarning never raises the warning. Unlike a log record, pytest shows it for a test that passes.
             warnings.showwarning(warning, UserWarning, file, line)

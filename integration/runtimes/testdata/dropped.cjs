@@ -4,11 +4,13 @@
 const assert = require("node:assert");
 const { mkdtempSync, readFileSync, rmSync, writeFileSync } = require("node:fs");
 const { tmpdir } = require("node:os");
-const { current, FakeRun } = require("solotick");
+const { Calendar, current, FakeRun } = require("solotick");
 const { tokenize } = require("solotick/tokens.js");
 
 const page = () => [[], undefined];
 const work = () => {};
+const days = new Calendar({ unit: "day", timeZone: "UTC", first: "2026-01-01" });
+const tick = new Date("2026-01-03");
 
 const bundles = mkdtempSync(`${tmpdir()}/bundles-`);
 process.on("exit", () => rmSync(bundles, { recursive: true }));
@@ -31,6 +33,18 @@ const handlers = {
       async handle() { await work(); /* } */ },
     });
     // a comment
+    work();
+  },
+  async warnsAfterEach(run) {
+    await days.each(run, work);
+    work();
+  },
+  async warnsAfterAnotherEach(run) {
+    await days.each(run, work);
+    work();
+  },
+  async checksResultOfEach(run) {
+    if (!(await days.each(run, work))) return;
     work();
   },
   async warnsWithoutSemicolons() {
@@ -186,11 +200,11 @@ function fuzzTokenizer(seed) {
   for (const [name, handler] of Object.entries(handlers)) {
     let warnings = 0;
     console.warn = () => process.exit(3); // like a test runner that fails on console warnings
-    process.stderr.write = () => {
-      warnings++;
+    process.stderr.write = (text) => {
+      if (text.includes("calendar.each(") === name.endsWith("Each")) warnings++;
       throw new Error("the warning cannot be written");
     };
-    for (const run of [new FakeRun(), new FakeRun()]) {
+    for (const run of [new FakeRun({ tick }), new FakeRun({ tick })]) {
       await run.during(() => handler(run));
       assert.ok(run.committed, name);
     }

@@ -2,8 +2,11 @@
 
 import warnings
 from contextlib import nullcontext
+from datetime import UTC, datetime
 
 import solotick
+
+days = solotick.Calendar(unit="day", time_zone="UTC", first="2026-01-01")
 
 
 def page(cursor):
@@ -18,6 +21,22 @@ def warns_after_items(run):
     run.items(
         lambda after: (["a"], False), str, work,
     )
+    work()
+
+
+def warns_after_each(run):
+    days.each(run, work)
+    work()
+
+
+def warns_after_another_each(run):
+    days.each(run, work)
+    work()
+
+
+def checks_result_of_each(run):
+    if not days.each(run, work):
+        return
     work()
 
 
@@ -122,8 +141,9 @@ for name, handler in list(globals().items()):
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("error")
         for _ in range(2):
-            with solotick.FakeRun() as run:
+            with solotick.FakeRun(tick=datetime(2026, 1, 3, tzinfo=UTC)) as run:
                 handler(run)
             assert run.committed, name
     assert len(shown) == name.startswith("warns_"), (name, shown)
+    assert all(("calendar.each(" in str(warning.message)) == name.endswith("each") for warning in shown), name
     print(name)

@@ -1,0 +1,220 @@
+"""The hours, days, weeks, months or quarters that a run must process.
+
+A period is represented by its date: the local time at which it starts, written as a time in UTC.
+UTC has no clock changes, so every such time exists once."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from datetime import datetime, timedelta, timezone, tzinfo
+from typing import Literal, NamedTuple
+
+from ._run import Run
+
+_MAX_PERIODS = 100_000  # in one run
+_MAX_OFFSET = timedelta(days=1)  # exceeds every zone's distance from UTC
+_EXAMPLE_KEYS = {"hour": "2026-10-25T01", "day": "2026-10-25", "week": "2026-W43", "month": "2026-10", "quarter": "2026-Q4"}
+_ANY_KEY = r"(\d{4})-[WQ]?(\d\d?)(?:-(\d\d)(?:T(\d\d))?)?"
+_ZONE_NAME = r"[A-Z]\w*(/[\w+-]+)+"  # excludes abbreviations, which are ambiguous
+
+
+class Period(NamedTuple):
+    """One hour, day, week, month or quarter."""
+
+    key: str
+    """The period's name in the calendar's time zone. Keys sort by time."""
+    start: datetime
+    """The period's first moment, in UTC. Its date can differ from the local date."""
+    end: datetime
+    """The next period's start, so it is not part of this period."""
+
+
+class Calendar:
+    """Divides time into periods. It requires a long job, so set finishWithin in the job's settings.
+
+    A period belongs to the run in whose interval it ends. Consecutive runs therefore get each period
+    once. A retry or a forced rerun gets its periods again, so build idempotency keys from period.key.
+
+    The unit determines the form of a key: 2026-10-25T01, 2026-10-25, 2026-W43 (an ISO week), 2026-10
+    or 2026-Q4. first is the key of the first period to process.
+
+    time_zone is "UTC", or an IANA name with a slash, such as "Europe/Berlin". Hours require "UTC". For
+    any other zone, bundle the tzdata package, in case the runtime has no time zone data.
+
+    The methods validate these values, because only a run's error appears in an alert."""
+
+    def __init__(self, *, unit: Literal["hour", "day", "week", "month", "quarter"], time_zone: str, first: str | None) -> None:
+        self._unit = unit
+        self._time_zone = time_zone
+        self._first = first
+
+    def each(self, run: Run, handle: Callable[[Period], object]) -> bool:
+        """Calls handle(period) for each period of ended. A crash repeats at most one period.
+
+        Always check the result: `if not calendar.each(run, handle): return`. It is False if the next
+        run must continue the loop.
+
+        This is a Run.items loop, so handle may raise Skip or RetryAfter, and must not start another loop.
+        It fails in a main handler with several partitions. To loop over rows or partitions, use ended.
+
+        An item's key is the period's key. In the final step, it has the prefix "final/"."""
+
+        def key(period: Period) -> str:
+            return f"final/{period.key}" if run.final else period.key  # both steps share the tick's list of skipped keys
+
+        # Validation is part of the loop, so that it fails the run even if the handler catches the error.
+        def list_after(after: str) -> tuple[list[Period], bool]:
+            if run.partitions > 1 and not run.final:
+                raise ValueError(
+                    f"cannot use each with {run.partitions} partitions, because only one would get each period: "
+                    "use ended, and loop over the partition's rows"
+                )
+            return [period for period in self.ended(run) if key(period) > after], False
+
+        return run.items(list_after, key, lambda period, _: handle(period))
+
+    def ended(self, run: Run) -> list[Period]:
+        """Returns the periods with run.since < end <= run.tick, oldest first, and none before first.
+
+        A day starts at its first local moment, even if a clock change skips or repeats midnight. A date
+        that the time zone skips has no period.
+
+        Raises ValueError if the calendar is invalid, if the run has no tick, or if there are more than
+        100,000 periods."""
+        date, zone = self._parse()
+        if run.tick is None:
+            raise ValueError("a calendar needs a tick: use --tick now, or a trigger that sends the scheduled time")
+        for time in (run.tick, run.since):
+            if time and not time.tzinfo:  # only from a FakeRun
+                raise ValueError(f"invalid time {time}: a run's tick and since must have a tzinfo")
+
+        if date > run.tick + _MAX_OFFSET:  # the periods of the year 9999 would overflow
+            return []
+        if run.since:
+            recent = _truncate(self._unit, run.since.astimezone(timezone.utc) - _MAX_OFFSET)
+            date = max(date, recent)  # earlier periods ended before the interval, in any zone
+        if date.year == 1:  # its first moment could overflow
+            raise ValueError(f"cannot list periods from {_quote(self._first)}: set the calendar's first {self._unit} to a later one")
+
+        periods: list[Period] = []
+        start = _first_moment(date, zone)
+        while len(periods) <= _MAX_PERIODS:
+            following = _next(self._unit, date)
+            end = _first_moment(following, zone)
+            if end > run.tick:
+                return periods
+
+            if end > start and (run.since is None or end > run.since):
+                periods.append(Period(_key(self._unit, date), start, end))
+            date = following
+            start = end
+        raise ValueError(
+            f"more than {_MAX_PERIODS} periods have ended, from {_quote(periods[0].key)}: set the calendar's first {self._unit} to a later one"
+        )
+
+    def _parse(self) -> tuple[datetime, tzinfo]:
+        """Validates the calendar, and returns the first period's date and the time zone."""
+        unit = self._unit
+        if unit not in _EXAMPLE_KEYS:
+            raise ValueError(f"invalid unit {_quote(unit)}: must be hour, day, week, month or quarter")
+
+        if unit == "hour" and self._time_zone != "UTC":
+            raise ValueError(f"invalid time zone {_quote(self._time_zone)}: hours require UTC, which has no clock changes")
+        zone = _load_zone(self._time_zone)
+
+        first = _parse_key(unit, self._first)
+        if first is None:
+            raise ValueError(f"invalid first {unit} {_quote(self._first)}: must be the calendar's first {unit}, in the form {_EXAMPLE_KEYS[unit]}")
+        return first, zone
+
+
+def _quote(value: object) -> str:
+    return json.dumps(value) if isinstance(value, str) else repr(value)
+
+
+def _parse_key(unit: str, key: object) -> datetime | None:
+    """Returns the date of the period with a key. It accepts only the results of _key."""
+    match = re.fullmatch(_ANY_KEY, str(key))
+    if not match:
+        return None
+    year, number, day, hour = map(int, match.groups("0"))
+
+    try:
+        if unit == "week":
+            date = datetime.fromisocalendar(year, number, 1).replace(tzinfo=timezone.utc)
+        else:
+            month = 3 * number if unit == "quarter" else number
+            date = datetime(year, month, max(day, 1), hour, tzinfo=timezone.utc)
+    except ValueError:
+        return None
+    return _truncate(unit, date) if _key(unit, date) == key else None
+
+
+def _key(unit: str, date: datetime) -> str:
+    """Returns the key of the period that contains a local time."""
+    if unit == "week":
+        year, week, _ = date.isocalendar()
+        return f"{year:04}-W{week:02}"
+    if unit == "quarter":
+        return f"{date.year:04}-Q{(date.month + 2) // 3}"
+    return date.isoformat()[: len(_EXAMPLE_KEYS[unit])]
+
+
+def _truncate(unit: str, local: datetime) -> datetime:
+    """Returns the date of the period that contains a local time."""
+    date = local.replace(minute=0, second=0, microsecond=0)
+    if unit == "hour":
+        return date
+
+    date = date.replace(hour=0)
+    if unit == "day":
+        return date
+    if unit == "week":
+        return date - timedelta(days=date.weekday())
+    if unit == "month":
+        return date.replace(day=1)
+    return date.replace(month=date.month - (date.month - 1) % 3, day=1)
+
+
+def _next(unit: str, date: datetime) -> datetime:
+    """Returns the date of the following period."""
+    longest_hours = {"hour": 1, "day": 24, "week": 7 * 24, "month": 31 * 24, "quarter": 92 * 24}[unit]
+    return _truncate(unit, date + timedelta(hours=longest_hours))
+
+
+def _load_zone(name: str) -> tzinfo:
+    if name == "UTC":
+        return timezone.utc  # unlike ZoneInfo("UTC"), it needs no time zone data
+
+    import zoneinfo  # most functions have no calendar, so the import must not slow their start
+
+    if isinstance(name, str) and re.fullmatch(_ZONE_NAME, name, re.ASCII):
+        with suppress(zoneinfo.ZoneInfoNotFoundError, OSError, ValueError):
+            return zoneinfo.ZoneInfo(name)
+        if not zoneinfo.available_timezones():
+            raise ValueError(f"cannot load the time zone {_quote(name)}, because Python has no time zone data: bundle the tzdata package")
+    raise ValueError(f"invalid time zone {_quote(name)}: must be UTC or an IANA name with a slash, such as Europe/Berlin")
+
+
+def _first_moment(date: datetime, zone: tzinfo) -> datetime:
+    """Returns the first instant at which a zone's clocks show a date or a later time."""
+
+    def reached(instant: datetime) -> bool:
+        return instant.astimezone(zone).replace(tzinfo=timezone.utc) >= date
+
+    # The two instants differ only if a clock change skips or repeats the time.
+    earliest, latest = sorted(date.replace(tzinfo=zone, fold=fold).astimezone(timezone.utc) for fold in (0, 1))
+    if reached(earliest):
+        return earliest
+
+    # The time is skipped, so search for the second of the clock change.
+    while earliest < latest:
+        middle = earliest + timedelta(seconds=(latest - earliest).total_seconds() // 2)
+        if reached(middle):
+            latest = middle
+        else:
+            earliest = middle + timedelta(seconds=1)
+    return earliest

@@ -1,0 +1,162 @@
+// Package period lists the hours, days, weeks, months or quarters that a run must process. It requires
+// a Go job or long job, so a handler under solotick.Wrap needs FinishWithin. A plain function's missed
+// ticks are reported for a rerun, which would repeat the periods that a later run has caught up.
+//
+//	func main() {
+//		days := period.Calendar{Unit: period.Day, TimeZone: "Europe/Berlin", First: solotick.Text("FIRST_DAY", "the first day to report")}
+//
+//		solotick.Start(jobs.Report, func(ctx context.Context, run *solotick.Run) error {
+//			return days.Each(ctx, run, func(ctx context.Context, day period.Period) error {
+//				return sendReport(ctx, day.Start, day.End, "report/"+day.Key)
+//			})
+//		})
+//	}
+//
+// A period belongs to the run in whose interval it ends. Consecutive runs therefore get each period
+// once, despite missed ticks, manual ticks and clock changes. A retry or a forced rerun gets its
+// periods again, so build idempotency keys from [Period.Key].
+//
+// A [Calendar] stores nothing and does not read the job's schedule. Schedule the job after each period
+// ends, and later to allow for late data. A new unit or time zone can lose or repeat a period, so change
+// them between ticks, and check the data.
+//
+// The package links Go's time zone data, in case the runtime has none.
+package period
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+const maxPeriods = 100_000 // in one run
+
+// Calendar divides time into periods. All fields are required. Its methods validate them, so that an
+// invalid field fails a run and appears in the alert.
+type Calendar struct {
+	// Unit is the length of each period.
+	Unit Unit
+
+	// TimeZone is "UTC", or an IANA name with a slash, such as "Europe/Berlin". [Hour] requires "UTC",
+	// because a clock change would repeat an hour's key.
+	TimeZone string
+
+	// First is the key of the first period to process. A new job starts there, unless CatchUp or
+	// ExpectedInterval limits its first interval.
+	//
+	// First is only a lower bound. To process earlier periods after a tick has completed, lower
+	// First, and then force the ticks that followed those periods.
+	First string
+}
+
+// Period is one hour, day, week, month or quarter.
+type Period struct {
+	// Key names the period in the calendar's time zone; see [Unit]. Keys sort by time.
+	Key string
+
+	// Start is the period's first moment, in UTC. Its date can differ from the local date:
+	// October in Berlin starts on September 30 in UTC.
+	Start time.Time
+
+	// End is the next period's Start, so it is not part of this period.
+	End time.Time
+}
+
+// Each calls handle for each period of [Calendar.Ended]. It is a [singleton.Items] loop, so a crash
+// repeats at most one period, and handle may return [singleton.Skip] or [singleton.RetryAfter]. Return
+// the error of Each from the handler.
+//
+// A run can have only one loop, so handle must not start another. Each also fails in a main handler with
+// several partitions, because only one partition would get each period. In both cases, use Ended.
+//
+// An item's key is the period's key. In a final handler, it has the prefix "final/".
+func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(context.Context, Period) error) error {
+	key := func(p Period) string {
+		if run.Final {
+			return "final/" + p.Key // both handlers share the tick's list of skipped keys
+		}
+		return p.Key
+	}
+
+	// Validation is part of the loop, so that it is reported even if the handler drops the error.
+	list := func(_ context.Context, after string) ([]Period, bool, error) {
+		if run.Partitions > 1 && !run.Final {
+			return nil, false, fmt.Errorf("period: cannot use Each with %d partitions, because only one would get each period: "+
+				"use Ended, and loop over the partition's rows", run.Partitions)
+		}
+
+		periods, err := c.Ended(run)
+		return slices.DeleteFunc(periods, func(p Period) bool { return key(p) <= after }), false, err
+	}
+
+	return singleton.Items(ctx, run, singleton.Loop[Period]{
+		List:   list,
+		Key:    key,
+		Handle: func(ctx context.Context, p Period, _ string) error { return handle(ctx, p) },
+	})
+}
+
+// Ended returns the periods with run.Since < End <= run.Tick, oldest first, and none before First. A
+// resumed run gets the same periods, so a job can use them in a loop over rows, such as [singleton.Pages].
+//
+// A day starts at its first local moment, even if a clock change skips or repeats midnight. A date that
+// the time zone skips has no period.
+//
+// Ended fails if a field is invalid, if the run has no tick, or if there are more than 100,000 periods.
+func (c Calendar) Ended(run *singleton.Run) ([]Period, error) {
+	date, zone, err := c.parse()
+	if err != nil {
+		return nil, err
+	}
+	if run.Tick.IsZero() {
+		return nil, errors.New("period: a calendar needs a tick: use --tick now, or a trigger that sends the scheduled time")
+	}
+
+	if recent := c.Unit.truncate(run.Since.UTC().Add(-maxOffset)); recent.After(date) {
+		date = recent // earlier periods ended before the interval, in any zone
+	}
+
+	var periods []Period
+	start := firstMoment(date, zone)
+	for len(periods) <= maxPeriods {
+		next := c.Unit.next(date)
+		end := firstMoment(next, zone)
+		if end.After(run.Tick) {
+			return periods, nil
+		}
+
+		if end.After(run.Since) && end.After(start) {
+			periods = append(periods, Period{Key: c.Unit.key(date), Start: start, End: end})
+		}
+		date = next
+		start = end
+	}
+	return nil, fmt.Errorf("period: more than %d periods have ended, from %q: set the calendar's first %s to a later one",
+		maxPeriods, periods[0].Key, c.Unit)
+}
+
+// parse validates the fields, and returns the first period's date and the time zone.
+func (c Calendar) parse() (time.Time, *time.Location, error) {
+	example, ok := exampleKeys[c.Unit]
+	if !ok {
+		return time.Time{}, nil, fmt.Errorf("period: invalid unit %q: must be hour, day, week, month or quarter", c.Unit)
+	}
+
+	if c.Unit == Hour && c.TimeZone != "UTC" {
+		return time.Time{}, nil, fmt.Errorf("period: invalid time zone %q: hours require UTC, which has no clock changes", c.TimeZone)
+	}
+	zone, ok := loadZone(c.TimeZone)
+	if !ok {
+		return time.Time{}, nil, fmt.Errorf("period: invalid time zone %q: must be UTC or an IANA name with a slash, such as Europe/Berlin", c.TimeZone)
+	}
+
+	first, ok := c.Unit.parse(c.First)
+	if !ok {
+		return time.Time{}, nil, fmt.Errorf("period: invalid first %[1]s %[2]q: must be the calendar's first %[1]s, in the form %[3]s", c.Unit, c.First, example)
+	}
+	return first, zone, nil
+}
