@@ -68,6 +68,42 @@ func TestMonthlyRecipeBillsEachMonthOnce(t *testing.T) {
 	}
 }
 
+func (j *clientJob) addEarlierDailyRecipe() {
+	source, err := os.ReadFile("testdata/earlier_daily" + j.language.suffix)
+	j.must(err)
+	j.addModule("earlier", string(source))
+}
+
+func TestDailyRecipeCanReplaceEarlierRecipe(t *testing.T) {
+	t.Parallel()
+	forEachClient(t, func(j *clientJob) {
+		j.useRecipe()
+		j.addEarlierDailyRecipe()
+		api, url := j.startReports()
+		story := periods.Days()[0]
+		env := []string{url, "FIRST_DAY=" + story.First}
+
+		j.must(story.Run(periods.Alternate(j.deliverTo("earlier", env...), j.deliverTo("daily", env...)), api.Check))
+	})
+}
+
+// The earlier Python recipe accepted any ISO date. The calendar rejects such a value until it is corrected.
+func TestDailyRecipeLosesNoDayToEarlierFormOfFirstDay(t *testing.T) {
+	t.Parallel()
+	j := newClientJob(t, sdks(t)[0])
+	j.useRecipe()
+	j.addEarlierDailyRecipe()
+	api, url := j.startReports()
+	j.must(periods.Tick(j.deliverTo("earlier", url, "FIRST_DAY=20250328"), "2025-03-29T03:00:00Z"))
+
+	if periods.Tick(j.deliverTo("daily", url, "FIRST_DAY=20250328"), "2025-03-30T02:00:00Z") == nil {
+		t.Fatal("the run accepted 20250328")
+	}
+
+	j.must(periods.Tick(j.deliverTo("daily", url, "FIRST_DAY=2025-03-28"), "2025-03-31T02:00:00Z"))
+	j.must(api.Check([]string{"2025-03-28", "2025-03-29", "2025-03-30"}, 0))
+}
+
 // The process dies after the API has accepted the second of four reports.
 func TestDailyRecipeResumesAfterKill(t *testing.T) {
 	t.Parallel()
@@ -79,7 +115,7 @@ func TestDailyRecipeResumesAfterKill(t *testing.T) {
 		const tick = "2025-04-01T02:00:00Z"
 
 		sent := j.pick(".close()", "await response.text();")
-		kill := j.pick("\n    if day == '2025-03-29': os.kill(os.getpid(), 9)", `if (day === "2025-03-29") process.kill(process.pid, 9);`)
+		kill := j.pick("\n    if day.key == '2025-03-29': os.kill(os.getpid(), 9)", `if (day.key === "2025-03-29") process.kill(process.pid, 9);`)
 		j.wantKilled(periods.Tick(j.deliverToEdited("daily", sent, sent+kill, env...), tick))
 		j.must(api.Check(story.Through("2025-03-29"), 0))
 
@@ -128,9 +164,9 @@ func TestDailyRecipeRejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	forEachClient(t, func(j *clientJob) {
 		j.useProject()
-		j.wantRejected("daily", "UNRELATED=", `invalid FIRST_DAY ""`)
+		j.wantRejected("daily", "UNRELATED=", "invalid first day "+j.pick("None", "undefined"))
 		for _, first := range []string{"YYYY-MM-DD", "2025-3-28", "2025-02-30", "2025-03"} {
-			j.wantRejected("daily", "FIRST_DAY="+first, fmt.Sprintf("invalid FIRST_DAY %q", first))
+			j.wantRejected("daily", "FIRST_DAY="+first, fmt.Sprintf("invalid first day %q", first))
 		}
 
 		j.tick = time.Time{}
@@ -145,8 +181,8 @@ func TestMonthlyRecipeRejectsInvalidInput(t *testing.T) {
 	j.tick = time.Date(2024, 3, 1, 3, 0, 0, 0, time.UTC)
 	fees := periods.NewFees(t, j.Client())
 
-	j.wantRejected("monthly", "UNRELATED=", `invalid FIRST_MONTH ""`)
-	j.wantRejected("monthly", "FIRST_MONTH=2023-13", `invalid FIRST_MONTH "2023-13"`)
+	j.wantRejected("monthly", "UNRELATED=", "invalid first month None")
+	j.wantRejected("monthly", "FIRST_MONTH=2023-13", `invalid first month "2023-13"`)
 	j.wantRejected("monthly", "FIRST_MONTH=2015-11", "cannot bill 100 months")
 	for _, attribute := range []string{"firstMonth", "lastMonth", "price"} {
 		fees.Corrupt(attribute, "2024-02-15")

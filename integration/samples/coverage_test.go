@@ -32,8 +32,9 @@ var withoutSequence = []string{
 	// This handler replaces one document with its current version.
 	"functions/cache-refresh/refresh.go",
 
-	// The handler in main.go only calls the one in days.go, which runs the sequence.
-	"docs/recipes.md#one-report-for-each-day",
+	// These are excerpts of daily.py and daily.mjs, which run the sequence.
+	"docs/recipes.md#in-python-and-node.js",
+	"docs/recipes.md#in-python-and-node.js",
 }
 
 var (

@@ -2,7 +2,6 @@ package samples
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -13,80 +12,62 @@ import (
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/integration/periods"
+	"github.com/solotick/solotick/internal/repo/readme"
 	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/period"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-func reportDays(ctx context.Context, run *solotick.Run, timeZone, firstDay string, send func(ctx context.Context, day, key string) error) error {
-	first, err := time.Parse(time.DateOnly, firstDay)
-	if err != nil {
-		return fmt.Errorf("invalid FIRST_DAY %q: must be the first day to report, as YYYY-MM-DD", firstDay)
-	}
-	zone, err := time.LoadLocation(timeZone)
-	if err != nil {
-		return err
-	}
-	if run.Tick.IsZero() {
-		return errors.New("this job needs a tick: use --tick now")
-	}
-
-	return solotick.Items(ctx, run, solotick.Loop[string]{
-		List: func(_ context.Context, after string) ([]string, bool, error) {
-			days := endedDays(first, run.Since.In(zone), run.Tick.In(zone))
-			return slices.DeleteFunc(days, func(day string) bool { return day <= after }), false, nil
-		},
-		Key: func(day string) string { return day },
-		Handle: func(ctx context.Context, day, _ string) error {
-			return send(ctx, day, "report/"+day) // the loop's own key changes with the tick
-		},
+// reportDays has the body of the recipe's handler. The parameters replace the recipe's global names.
+func reportDays(ctx context.Context, run *solotick.Run, days period.Calendar, sendReport func(context.Context, period.Period, string) error) error {
+	return days.Each(ctx, run, func(ctx context.Context, day period.Period) error {
+		return sendReport(ctx, day, "report/"+day.Key)
 	})
-}
-
-// endedDays returns the days that ended between two local times, but none before first.
-// It counts the dates in UTC, because a clock change can skip a local midnight.
-func endedDays(first, since, tick time.Time) (days []string) {
-	start := time.Date(since.Year(), since.Month(), since.Day(), 0, 0, 0, 0, time.UTC)
-	if start.Before(first) {
-		start = first
-	}
-	today := time.Date(tick.Year(), tick.Month(), tick.Day(), 0, 0, 0, 0, time.UTC)
-
-	for day := start; day.Before(today); day = day.AddDate(0, 0, 1) {
-		days = append(days, day.Format(time.DateOnly))
-	}
-	return days
 }
 
 // periodJobs has the kinds of job that the daily and monthly recipes support.
 var periodJobs = []job.Spec{{Name: "go-job"}, {Name: "long-job", FinishWithin: 6 * time.Hour}}
 
-func dailyProgram(story periods.Story, api *periods.Reports) singletontest.Program {
-	return func(p *singletontest.Process) singleton.Work {
-		client := &http.Client{Transport: p.Transport(singletontest.Server(api))}
-		send := func(ctx context.Context, day, key string) error {
-			request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://mail.test", strings.NewReader(`{"day": "`+day+`"}`))
-			if err != nil {
-				return err
-			}
-			request.Header.Set("Idempotency-Key", key)
-
-			response, err := client.Do(request)
-			if err != nil {
-				return err
-			}
-			return response.Body.Close()
+// sender returns a function with which a process sends a day's report.
+func sender(p *singletontest.Process, api *periods.Reports) func(ctx context.Context, day, key string) error {
+	client := &http.Client{Transport: p.Transport(singletontest.Server(api))}
+	return func(ctx context.Context, day, key string) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://mail.test", strings.NewReader(`{"day": "`+day+`"}`))
+		if err != nil {
+			return err
 		}
+		request.Header.Set("Idempotency-Key", key)
 
+		response, err := client.Do(request)
+		if err != nil {
+			return err
+		}
+		return response.Body.Close()
+	}
+}
+
+func dailyProgram(story periods.Story, api *periods.Reports) singletontest.Program {
+	days := period.Calendar{Unit: period.Day, TimeZone: story.Zone, First: story.First}
+	return func(p *singletontest.Process) singleton.Work {
+		send := sender(p, api)
 		return func(ctx context.Context, run *solotick.Run) error {
-			return reportDays(ctx, run, story.Zone, story.First, send)
+			return reportDays(ctx, run, days, func(ctx context.Context, day period.Period, key string) error { return send(ctx, day.Key, key) })
 		}
 	}
 }
 
-// Sample: docs/recipes.md#one-report-for-each-day.
+func TestDailyRecipeIsTheManuals(t *testing.T) {
+	_, body, _ := strings.Cut(readme.Block(t, root+"docs/recipes.md", "file: functions/report/main.go"), "*solotick.Run) error {\n")
+	body, _, _ = strings.Cut(body, "\n}\n")
+	if body == "" || !strings.Contains(read(t, "daily_test.go"), body) {
+		t.Errorf("copy the recipe's handler to reportDays:\n%s", body)
+	}
+}
+
+// Sample: docs/recipes.md#in-go.
 func TestDailyRecipeSendsEachDayOnce(t *testing.T) {
 	for _, spec := range periodJobs {
 		for _, story := range periods.Days() {
@@ -97,6 +78,50 @@ func TestDailyRecipeSendsEachDayOnce(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// earlierDailyProgram is the recipe as it was before package period, without its validation. Users have
+// copies of it, so do not change it.
+func earlierDailyProgram(story periods.Story, api *periods.Reports) singletontest.Program {
+	first, _ := time.Parse(time.DateOnly, story.First)
+	zone, _ := time.LoadLocation(story.Zone)
+	endedDays := func(since, tick time.Time) (days []string) {
+		start := time.Date(since.Year(), since.Month(), since.Day(), 0, 0, 0, 0, time.UTC)
+		if start.Before(first) {
+			start = first
+		}
+		today := time.Date(tick.Year(), tick.Month(), tick.Day(), 0, 0, 0, 0, time.UTC)
+
+		for day := start; day.Before(today); day = day.AddDate(0, 0, 1) {
+			days = append(days, day.Format(time.DateOnly))
+		}
+		return days
+	}
+
+	return func(p *singletontest.Process) singleton.Work {
+		send := sender(p, api)
+		return func(ctx context.Context, run *solotick.Run) error {
+			return solotick.Items(ctx, run, solotick.Loop[string]{
+				List: func(_ context.Context, after string) ([]string, bool, error) {
+					days := endedDays(run.Since.In(zone), run.Tick.In(zone))
+					return slices.DeleteFunc(days, func(day string) bool { return day <= after }), false, nil
+				},
+				Key:    func(day string) string { return day },
+				Handle: func(ctx context.Context, day, _ string) error { return send(ctx, day, "report/"+day) },
+			})
+		}
+	}
+}
+
+func TestDailyRecipeCanReplaceEarlierRecipe(t *testing.T) {
+	for _, story := range periods.Days() {
+		singletontest.Test(t, func(w *singletontest.World) {
+			var api periods.Reports
+			earlier := sequence.InWorld(w, periodJobs[1], earlierDailyProgram(story, &api))
+			current := sequence.InWorld(w, periodJobs[1], dailyProgram(story, &api))
+			must(w.T, story.Run(periods.Alternate(earlier, current), api.Check))
+		})
 	}
 }
 
@@ -128,8 +153,8 @@ func TestDailyRecipeLosesNoDayToInvalidInput(t *testing.T) {
 		story := periods.Days()[0]
 
 		for _, first := range []string{"", "YYYY-MM-DD", "2025-3-28", "2025-02-30", "2025-03"} {
-			deliver := sequence.InWorld(w, spec, dailyProgram(periods.Story{First: first}, &api))
-			wantErrorText(w.T, periods.Tick(deliver, "2025-03-29T03:00:00Z"), fmt.Sprintf("invalid FIRST_DAY %q", first))
+			deliver := sequence.InWorld(w, spec, dailyProgram(periods.Story{Zone: story.Zone, First: first}, &api))
+			wantErrorText(w.T, periods.Tick(deliver, "2025-03-29T03:00:00Z"), fmt.Sprintf("invalid first day %q", first))
 		}
 		wantErrorText(w.T, w.Deliver(spec, dailyProgram(story, &api), events.Tick{}).Err, "needs a tick")
 

@@ -8,34 +8,23 @@ import (
 	"errors"
 	"fmt"
 	"time"
-	_ "time/tzdata" // in case the runtime has no time zone data
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/lockkit/singleton/period"
 )
 
-const (
-	monthLayout = "2006-01"
-	maxWrites   = 99 // in one page
-)
+const maxWrites = 99 // in one page
 
-// billMonths is the job's handler. Pass the job's TimeZone, os.Getenv("FIRST_MONTH") and solotick.DynamoDB().
+// billMonths is the job's handler. Get its last two arguments in main, from
+// solotick.Text("FIRST_MONTH", "the first month to bill") and solotick.DynamoDB().
 func billMonths(ctx context.Context, run *solotick.Run, timeZone, firstMonth string, db *dynamodb.Client) error {
-	first, err := parseMonth("FIRST_MONTH", firstMonth)
+	months, err := period.Calendar{Unit: period.Month, TimeZone: timeZone, First: firstMonth}.Ended(run)
 	if err != nil {
 		return err
 	}
-	zone, err := time.LoadLocation(timeZone)
-	if err != nil {
-		return err
-	}
-	if run.Tick.IsZero() {
-		return errors.New("this job needs a tick: use --tick now")
-	}
-
-	months := endedMonths(first, run.Since.In(zone), run.Tick.In(zone))
 	if len(months) == 0 {
 		return nil
 	}
@@ -63,31 +52,16 @@ func billMonths(ctx context.Context, run *solotick.Run, timeZone, firstMonth str
 	})
 }
 
-// endedMonths returns the months that ended between two local times, but none before first. A month is
-// represented by its start in UTC, which has no clock changes.
-func endedMonths(first, since, tick time.Time) (months []time.Time) {
-	start := time.Date(since.Year(), since.Month(), 1, 0, 0, 0, 0, time.UTC)
-	if start.Before(first) {
-		start = first
-	}
-	current := time.Date(tick.Year(), tick.Month(), 1, 0, 0, 0, 0, time.UTC)
-
-	for month := start; month.Before(current); month = month.AddDate(0, 1, 0) {
-		months = append(months, month)
-	}
-	return months
-}
-
 // feesFor returns the writes for the months in which the customer was subscribed. A late run also finds
 // newer customers.
-func feesFor(customer map[string]types.AttributeValue, months []time.Time) (fees []types.TransactWriteItem, err error) {
-	first, err := parseMonth("firstMonth", stringOf(customer["firstMonth"]))
+func feesFor(customer map[string]types.AttributeValue, months []period.Period) (fees []types.TransactWriteItem, err error) {
+	first, err := validMonth("firstMonth", stringOf(customer["firstMonth"]))
 	if err != nil {
 		return nil, err
 	}
-	last := months[len(months)-1]
+	last := months[len(months)-1].Key
 	if value, hasLeft := customer["lastMonth"]; hasLeft {
-		if last, err = parseMonth("lastMonth", stringOf(value)); err != nil {
+		if last, err = validMonth("lastMonth", stringOf(value)); err != nil {
 			return nil, err
 		}
 	}
@@ -97,12 +71,12 @@ func feesFor(customer map[string]types.AttributeValue, months []time.Time) (fees
 	}
 
 	for _, month := range months {
-		if month.Before(first) || month.After(last) {
+		if month.Key < first || month.Key > last { // keys sort by time
 			continue
 		}
 		fees = append(fees, types.TransactWriteItem{Update: &types.Update{
 			TableName:                 new("fees"),
-			Key:                       solotick.Key{"id": customer["id"], "month": &types.AttributeValueMemberS{Value: month.Format(monthLayout)}},
+			Key:                       solotick.Key{"id": customer["id"], "month": &types.AttributeValueMemberS{Value: month.Key}},
 			UpdateExpression:          new("SET cents = if_not_exists(cents, :price)"), // a rerun keeps an existing fee
 			ExpressionAttributeValues: map[string]types.AttributeValue{":price": price},
 		}})
@@ -110,12 +84,11 @@ func feesFor(customer map[string]types.AttributeValue, months []time.Time) (fees
 	return fees, nil
 }
 
-func parseMonth(name, value string) (time.Time, error) {
-	month, err := time.Parse(monthLayout, value)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("invalid %s %q: must be a month, as YYYY-MM", name, value)
+func validMonth(name, value string) (string, error) {
+	if _, err := time.Parse("2006-01", value); err != nil {
+		return "", fmt.Errorf("invalid %s %q: must be a month, as YYYY-MM", name, value)
 	}
-	return month, nil
+	return value, nil
 }
 
 // stringOf returns the value of a string attribute, or "" for any other attribute.

@@ -59,11 +59,11 @@ func TestMonthlyRecipeLosesNoFeeToInvalidInput(t *testing.T) {
 		spec := periodJobs[0]
 		story := periods.Months()[0]
 		billFrom := func(first string) error {
-			return periods.Tick(sequence.InWorld(w, spec, monthlyProgram(periods.Story{First: first})), "2024-03-01T03:00:00Z")
+			return periods.Tick(sequence.InWorld(w, spec, monthlyProgram(periods.Story{Zone: story.Zone, First: first})), "2024-03-01T03:00:00Z")
 		}
 
 		for _, first := range []string{"", "YYYY-MM", "2024-1", "2023-13", "2023-11-01"} {
-			wantErrorText(w.T, billFrom(first), fmt.Sprintf("invalid FIRST_MONTH %q", first))
+			wantErrorText(w.T, billFrom(first), fmt.Sprintf("invalid first month %q", first))
 		}
 		wantErrorText(w.T, billFrom("2015-11"), "cannot bill 100 months")
 		wantErrorText(w.T, w.Deliver(spec, monthlyProgram(story), events.Tick{}).Err, "needs a tick")

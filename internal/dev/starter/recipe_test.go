@@ -19,19 +19,17 @@ func (u *user) followDailyRecipe() {
 	u.sh("solotick new report && cd report")
 
 	u.replace("jobs/report.go", `var Report .*`, readme.Block(u, page, "file: jobs/report.go"))
-	for _, path := range []string{"functions/report/main.go", "functions/report/days.go"} {
-		u.save(path, readme.Block(u, page, "file: "+path))
-	}
+	u.save("functions/report/main.go", readme.Block(u, page, "file: functions/report/main.go"))
 
 	out := u.sh(readme.Block(u, page, "commands: three missed nights") + " 2>&1")
 	_, logs, _ := strings.Cut(out, "Job logs are in ")
 	logs, _, _ = strings.Cut(logs, "\n")
-	got := strings.Fields(u.sh(shell.Line("grep", "-o", "day=[0-9-]*", filepath.Join(logs, "report.log"))))
-	if want := "day=2026-06-01 day=2026-06-02 day=2026-06-03 day=2026-06-04 day=2026-06-05"; strings.Join(got, " ") != want {
+	got := strings.Fields(u.sh(shell.Line("grep", "-o", "report/[0-9-]*", filepath.Join(logs, "report.log"))))
+	if want := "report/2026-06-01 report/2026-06-02 report/2026-06-03 report/2026-06-04 report/2026-06-05"; strings.Join(got, " ") != want {
 		u.Errorf("reported %v, want %s", got, want)
 	}
 
-	u.replace("functions/report/main_test.go", `func Test.*`, `$0 t.Setenv("FIRST_DAY", "2029-12-31")`)
+	u.replace("functions/report/main_test.go", `func Test.*`, `$0 days.First = "2029-12-31"`)
 	u.sh("go test ./...")
 }
 

@@ -21,7 +21,7 @@ func readExample(t *testing.T, path string) string {
 
 // An excerpt can omit the declarations between the ones that it shows.
 func TestExcerptsMatchTheirSources(t *testing.T) {
-	excerpt := regexp.MustCompile("(?s)<!-- excerpt: (\\S+) -->\n```go\n(.*?)```")
+	excerpt := regexp.MustCompile("(?s)<!-- excerpt: (\\S+) -->\n```\\w+\n(.*?)```")
 	excerpts := excerpt.FindAllStringSubmatch(readAll(t, "README.md", "docs/*.md"), -1)
 	if len(excerpts) == 0 {
 		t.Fatal("found no excerpt")

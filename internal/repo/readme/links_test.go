@@ -62,7 +62,7 @@ func TestReleasedLinksResolve(t *testing.T) {
 		"long-jobs.md":     "partitions",
 		"moves.md":         "record-work-done-without-the-lock",
 		"platform.md":      "permissions upgrade",
-		"recipes.md":       "",
+		"recipes.md":       "daily-weekly-and-hourly-jobs",
 		"template.md":      "named-jobs",
 		"testing.md":       "unit-tests",
 		"verify.md":        "",

@@ -217,4 +217,5 @@ func TestStuckHandlerIsReported(t *testing.T) {
 func TestExample(t *testing.T) {
 	yourTest = t
 	Example()
+	Example_forcedRerun()
 }
