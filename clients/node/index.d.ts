@@ -1,3 +1,4 @@
+export { Calendar };
 export { current };
 export { FakeRun };
 export { marshal };
@@ -5,8 +6,10 @@ export { RetryAfter };
 export { Run };
 export { RunError };
 export { Skip };
+import { Calendar } from "./calendar.js";
 import { FakeRun } from "./fake.js";
 import { current, RetryAfter, Run, RunError, Skip } from "./run.js";
 import { marshal } from "./writes.js";
+export type Period = import("./calendar.js").Period;
 export type Write = import("./writes.js").Write;
 export type Loop<T> = import("./run.js").Loop<T>;

@@ -54,9 +54,9 @@ func TestRunSkippedRedoesOnlyPeriodThatCatchUpSkipped(t *testing.T) {
 				s.Pass(time.Hour)
 				report.wantSent("2000-01-02")
 
-				s.Edit(func() { s.DropTicks = true })
+				s.Disable("report")
 				s.Pass(3 * simulation.Day)
-				s.Edit(func() { s.DropTicks = false })
+				s.Enable("report")
 				s.Pass(simulation.Day)
 				report.wantSent("2000-01-03", "2000-01-05", "2000-01-06")
 

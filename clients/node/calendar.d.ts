@@ -1,0 +1,67 @@
+export { Calendar };
+import type { Run } from "./run.js";
+export type Unit = "hour" | "day" | "week" | "month" | "quarter";
+export type Period = {
+    /**
+     * names the period in the calendar's time zone. Keys sort by time.
+     */
+    key: string;
+    /**
+     * is the period's first moment. Its date in UTC can differ from the local date.
+     */
+    start: Date;
+    /**
+     * is the next period's start, so it is not part of this period.
+     */
+    end: Date;
+};
+/**
+ * Divides time into periods. It requires a long job, so set finishWithin in the job's settings.
+ *
+ * A period belongs to the run in whose interval it ends. Consecutive runs therefore get each period
+ * once. A retry or a forced rerun gets its periods again, so build idempotency keys from period.key.
+ */
+declare class Calendar {
+    #private;
+    /**
+     * The unit determines the form of a key: 2026-10-25T01, 2026-10-25, 2026-W43 (an ISO week), 2026-10
+     * or 2026-Q4. first is the key of the first period to process.
+     *
+     * timeZone is "UTC", or an IANA name with a slash, such as "Europe/Berlin". Hours require "UTC".
+     *
+     * The methods validate these values, because only a run's error appears in an alert.
+     * @param {{unit: Unit, timeZone: string, first: string | undefined}} options
+     */
+    constructor({ unit, timeZone, first }: {
+        unit: Unit;
+        timeZone: string;
+        first: string | undefined;
+    });
+    /**
+     * Calls handle for each period of ended. A crash repeats at most one period.
+     *
+     * Always check the result: `if (!(await calendar.each(run, handle))) return;`. It is false if the next
+     * run must continue the loop.
+     *
+     * This is a Run.items loop, so handle may throw Skip or RetryAfter, and must not start another loop.
+     * It fails in a main handler with several partitions. To loop over rows or partitions, use ended.
+     *
+     * An item's key is the period's key. In the final step, it has the prefix "final/".
+     * @param {Run} run
+     * @param {(period: Period) => unknown} handle
+     * @returns {Promise<boolean>}
+     */
+    each(run: Run, handle: (period: Period) => unknown): Promise<boolean>;
+    /**
+     * Returns the periods with run.since < end <= run.tick, oldest first, and none before first.
+     *
+     * A day starts at its first local moment, even if a clock change skips or repeats midnight. A date that
+     * the time zone skips has no period.
+     *
+     * It throws a RangeError if the calendar is invalid, if the run has no tick, or if there are more than
+     * 100,000 periods.
+     * @param {Run} run
+     * @returns {Period[]}
+     */
+    ended(run: Run): Period[];
+}
