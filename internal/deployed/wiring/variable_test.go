@@ -14,7 +14,7 @@ func TestVariableFormats(t *testing.T) {
 	}{
 		"table": {
 			isTable,
-			[]string{"abc", "My_table.v-2", strings.Repeat("t", 255), "arn:aws:dynamodb:eu-central-1:123456789012:table/locks", "arn:aws-us-gov:dynamodb:us-gov-west-1:1:table/abc"},
+			[]string{"abc", "My_table.v-2", strings.Repeat("t", 255), "arn:aws:dynamodb:eu-central-1:123456789012:table/" + strings.Repeat("t", 255), "arn:aws-us-gov:dynamodb:us-gov-west-1:1:table/abc"},
 			[]string{
 				"", "ab", strings.Repeat("t", 256), "a table", "täble", "a/b/c", "arn:aws:dynamodb:eu-central-1:123456789012:table/", "arn:aws:dynamodb:eu-central-1:123456789012:locks",
 				"arn:aws:s3:eu-central-1:123456789012:table/locks", "arn:aws:dynamodb::123456789012:table/locks", "arn:aws:dynamodb:eu-central-1:me:table/locks",
@@ -23,7 +23,7 @@ func TestVariableFormats(t *testing.T) {
 		},
 		"bus": {
 			isBus,
-			[]string{"default", "solotick/dev_1.jobs-", strings.Repeat("b", 256), "arn:aws:events:eu-central-1:123456789012:event-bus/jobs"},
+			[]string{"default", "solotick/dev_1.jobs-", strings.Repeat("b", 256), "arn:aws:events:eu-central-1:123456789012:event-bus/" + strings.Repeat("b", 256)},
 			[]string{"", "a bus", strings.Repeat("b", 257), "arn:aws:events:eu-central-1:123456789012:event-bus/", "arn:aws:events:eu-central-1:123456789012:rule/jobs", "arn:aws:dynamodb:eu-central-1:123456789012:event-bus/jobs"},
 		},
 		"attribute":  {lockenv.IsAttribute, []string{"p", "ttl", "größe", strings.Repeat("a", 255)}, []string{"", "with space", "tab\t", "line\n", strings.Repeat("a", 256)}},
