@@ -10,14 +10,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// httpRequest is an event from API Gateway, which takes no lock.
+// httpRequest is an event from API Gateway, which takes no lock. An attempt to take one would fail
+// the invocation.
 const httpRequest = `{"version": "2.0", "routeKey": "GET /", "rawPath": "/", "headers": {"host": "example.com"}, "requestContext": {"http": {"method": "GET", "path": "/"}}}`
 
 // adoption is an empty function without and with solotick.
@@ -47,10 +47,7 @@ func TestAdoption(t *testing.T) {
 	}
 	wrapper := build(t, "cmd/solotick-wrapper")
 	withLayer := func(language, variable string) adoption {
-		if os.Getenv(variable) == "" {
-			t.Fatalf("%s is not set: run `make bench`", variable)
-		}
-		runtime := append(strings.Fields(os.Getenv(variable)), "app.handler")
+		runtime := append(runtimeCommand(t, variable), "app.handler")
 		return adoption{language: language, alone: runtime, adopted: append([]string{wrapper}, runtime...)}
 	}
 	goAlone := []string{build(t, "internal/repo/bench/nothing")}
@@ -84,11 +81,11 @@ func (a adoption) measure(t *testing.T, root string) {
 	}
 	names, memory := []string{"alone", "adopted"}, map[string][]float64{}
 	cold := samples(scaled(50, 1), names, func(name string) time.Duration {
-		res := s.request(name)
+		res := s.invoke(name, httpRequest)
 		memory[name] = append(memory[name], s.residentMiB(name, res.Environment))
 		return s.stop(name, res) + res.Duration
 	})
-	warm := samples(scaled(1000, 3), names, func(name string) time.Duration { return s.request(name).Duration })
+	warm := samples(scaled(1000, 3), names, func(name string) time.Duration { return s.invoke(name, httpRequest).Duration })
 
 	alone, adopted := median(cold["alone"])/1e6, median(cold["adopted"])/1e6
 	report(t, row{
@@ -102,14 +99,16 @@ func (a adoption) measure(t *testing.T, root string) {
 	})
 }
 
-// request sends an HTTP request. An attempt to take a lock would fail it.
-func (s *service) request(name string) lambda.Result {
+// pid returns the ID of an environment's first process.
+func (s *service) pid(name, environment string) int {
 	s.t.Helper()
-	res, err := s.Invoke(s.t.Context(), name, []byte(httpRequest))
-	if err != nil || res.FunctionError != "" {
-		s.t.Fatalf("%s: %v, %s", name, err, res.Payload)
+	for _, e := range s.Environments(name) {
+		if e.ID == environment {
+			return e.PID
+		}
 	}
-	return res
+	s.t.Fatalf("environment %s has exited", environment)
+	return 0
 }
 
 var residentKiB = regexp.MustCompile(`VmRSS:\s*(\d+) kB`)
@@ -117,12 +116,7 @@ var residentKiB = regexp.MustCompile(`VmRSS:\s*(\d+) kB`)
 // residentMiB returns the resident memory of an environment's first process.
 func (s *service) residentMiB(name, environment string) float64 {
 	s.t.Helper()
-	pid := 0
-	for _, e := range s.Environments(name) {
-		if e.ID == environment {
-			pid = e.PID
-		}
-	}
+	pid := s.pid(name, environment)
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	found := residentKiB.FindSubmatch(status)
 	if found == nil {

@@ -4,6 +4,10 @@
 // docs/cost.md publishes the results. The goals are:
 //
 //   - The layer adds at most 2 ms to a warm invocation, apart from the lock's requests.
+//   - A Go job's cold tick takes at most 1.1 times the CPU time of a plain handler that sends the
+//     same requests.
+//   - The layer adds less wall time and less CPU time to a Python function's cold tick than Powertools
+//     idempotency does, both if the function uses boto3 and if it does not.
 //   - 100 contenders take at most 1.5 times as long as callers that retry every second.
 //   - SQLPages takes at most 1.2 times as long as a plain loop.
 //   - 16 partitions are at least 12 times as fast as one.
@@ -20,9 +24,16 @@
 //   - The observer monitors 5,000 jobs after three checks, and reads each lock at every later check.
 //
 // Request counts, takeover time and billed wait use virtual time, with 10 to 30 ms per
-// request and clocks up to 15 ms apart. Contention, renewal of many leases, the wrapper and
-// SQL pages use real time and need an idle machine. Size, init time, CPU and memory have no goal.
-// The cost of adoption at a cold start is measured only on Linux.
+// request and clocks up to 15 ms apart. Contention, renewal of many leases, the wrapper, cold
+// ticks and SQL pages use real time and need an idle machine. Size and memory have no goal.
+// Cold ticks and the cost of adoption are measured only on Linux.
+//
+// A cold tick lasts from the start of a function's process to its response to a scheduled event.
+// The function reaches the DynamoDB and EventBridge emulators over TLS, with a round trip of 5 ms,
+// and loads its usual root certificates. Its CPU is not throttled. The results are medians of 75
+// starts in Go and 15 in Python, and the compared functions take turns in random order. The CPU
+// time includes the layer's process. The benchmark checks the operations that each tick sends. In Go,
+// it also compares the two functions' request bodies, apart from IDs and numbers.
 //
 // Short waits and conflicts use virtual time and the model of package conflicts.
 //

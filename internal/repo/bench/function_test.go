@@ -4,44 +4,20 @@ package bench
 
 import (
 	"bytes"
-	"fmt"
-	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
-
-// TestFunctionSizeAndInit reports the binary size and init time of each sample job, and of an empty
-// function for comparison.
-func TestFunctionSizeAndInit(t *testing.T) {
-	s, env := newService(t)
-	binaries := map[string]string{"empty": build(t, "internal/repo/bench/nothing")}
-	for _, spec := range functions.Jobs() {
-		binaries[spec.Name] = build(t, "functions/"+spec.Name)
-	}
-	names := slices.Sorted(maps.Keys(binaries))
-	for _, name := range names {
-		if err := s.Create(lambda.Function{Name: name, Bootstrap: binaries[name], Env: env}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	inits := samples(scaled(50, 1), names, s.init)
-	for _, name := range names {
-		report(t, row{usage, "function " + name, "", fmt.Sprintf("%.1f MiB, init %.1f ms", size(t, binaries[name]), median(inits[name])/1e6), control})
-	}
-}
 
 // service runs bootstraps as real processes behind the Runtime API, against the
 // in-memory endpoint over loopback.
@@ -57,10 +33,8 @@ type service struct {
 func newService(t *testing.T) (*service, map[string]string) {
 	t.Helper()
 	db := dynamotest.New()
-	for _, table := range []string{lockTable, "orders", "reports"} {
-		if err := dynamotest.CreateTable(t.Context(), db.Client(), table, "pk", "sk"); err != nil {
-			t.Fatal(err)
-		}
+	if err := dynamotest.CreateTable(t.Context(), db.Client(), lockTable, "pk", "sk"); err != nil {
+		t.Fatal(err)
 	}
 	endpoint := httptest.NewServer(unlogged{db})
 	s := &service{t: t, started: map[string]time.Time{}, inits: map[string]time.Duration{}}
@@ -69,11 +43,7 @@ func newService(t *testing.T) (*service, map[string]string) {
 		s.Close()
 		endpoint.Close()
 	})
-	return s, map[string]string{
-		"SOLOTICK_LOCK_TABLE": lockTable, "SOLOTICK_ORDERS_TABLE": "orders", "SOLOTICK_REPORTS_TABLE": "reports",
-		"SOLOTICK_CACHE_SOURCE": endpoint.URL + "/source", "SOLOTICK_CACHE_TARGET": endpoint.URL + "/target",
-		"DYNAMODB_ENDPOINT": endpoint.URL,
-	}
+	return s, map[string]string{"SOLOTICK_LOCK_TABLE": lockTable, "DYNAMODB_ENDPOINT": endpoint.URL}
 }
 
 // observe records the init time, from just before the fork to the first poll for an
@@ -88,17 +58,6 @@ func (s *service) observe(e lambda.Event) {
 		s.inits[e.Environment] = e.Time.Sub(s.started[e.Environment])
 	default:
 	}
-}
-
-// init starts and stops a function process and returns its init time. The event is invalid, so
-// the job sends no requests.
-func (s *service) init(name string) time.Duration {
-	s.t.Helper()
-	res, err := s.Invoke(s.t.Context(), name, []byte(`"only to see the process start"`))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return s.stop(name, res)
 }
 
 // stop ends the process that returned res, and returns its init time.
@@ -119,14 +78,24 @@ func (s *service) stop(name string, res lambda.Result) time.Duration {
 	return took
 }
 
-// invoke returns the duration of a warm invocation.
-func (s *service) invoke(name string) time.Duration {
+// invoke delivers an event, and fails the test if the function fails.
+func (s *service) invoke(name, event string) lambda.Result {
 	s.t.Helper()
-	res, err := s.Invoke(s.t.Context(), name, []byte(`{}`))
+	res, err := s.Invoke(s.t.Context(), name, []byte(event))
 	if err != nil || res.FunctionError != "" {
 		s.t.Fatalf("%s: %v, %s", name, err, res.Payload)
 	}
-	return res.Duration
+	return res
+}
+
+// runtimeCommand returns the command that starts a runtime interface client.
+func runtimeCommand(t *testing.T, variable string) []string {
+	t.Helper()
+	command := strings.Fields(os.Getenv(variable))
+	if len(command) == 0 {
+		t.Fatalf("%s is not set: run `make bench`", variable)
+	}
+	return command
 }
 
 // samples measures each name once per round and returns the durations by name. The order

@@ -25,6 +25,8 @@ const (
 	goalLeases     = "many leases"
 	goalDeadLocks  = "dead locks"
 	goalWrapper    = "wrapper"
+	goalColdGo     = "cold Go"
+	goalColdPython = "cold Python"
 	goalPartitions = "partitions"
 	goalSQL        = "SQL pages"
 	goalFleet      = "fleet"

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -22,15 +21,11 @@ const emptyHandler = "def handler(event, context):\n    return None\n"
 // excludes the requests that acquire and release the lock, so the test times them separately.
 func TestWrapper(t *testing.T) {
 	s, env := newService(t)
-	runtime := strings.Fields(os.Getenv("RUNTIME_PYTHON"))
-	if len(runtime) == 0 {
-		t.Fatal("RUNTIME_PYTHON is not set: run `make bench`")
-	}
 	root := t.TempDir()
 	if err := os.WriteFile(filepath.Join(root, "app.py"), []byte(emptyHandler), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	runtime = append(runtime, "app.handler")
+	runtime := append(runtimeCommand(t, "RUNTIME_PYTHON"), "app.handler")
 	wrapper := build(t, "cmd/solotick-wrapper")
 	env = maps.Clone(env)
 	env["SOLOTICK_SPEC"] = `{"name": "wrapped"}`
@@ -43,14 +38,9 @@ func TestWrapper(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inits := samples(scaled(50, 1), []string{"alone", "wrapped"}, s.init)
-	report(t, row{
-		usage, "wrapper with a Python function", "",
-		fmt.Sprintf("%.1f MiB, init %.0f ms (%.0f ms without it)", size(t, wrapper), median(inits["wrapped"])/1e6, median(inits["alone"])/1e6), control,
-	})
 	warm := samples(scaled(1000, 3), []string{"alone", "wrapped", "requests"}, func(name string) time.Duration {
 		if name != "requests" {
-			return s.invoke(name)
+			return s.invoke(name, `{}`).Duration
 		}
 		start := time.Now()
 		if err := acquireAndRelease(t.Context(), locks, lockLease); err != nil {

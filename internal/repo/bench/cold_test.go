@@ -1,0 +1,257 @@
+//go:build bench && linux
+
+package bench
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+)
+
+// TestColdTickGo compares a Go job with a plain handler that sends the same requests.
+func TestColdTickGo(t *testing.T) {
+	c := newColdTicks(t)
+	env := map[string]string{"SOLOTICK_SPEC": `{"name": "refill"}`, "SHOP_TABLE": "shop"}
+	operations := []string{"UpdateItem", "TransactWriteItems", "UpdateItem", "PutEvents", "PutEvents"}
+	c.add("refill", []string{build(t, "examples/go-job/refill")}, env, operations)
+	c.add("plain", []string{build(t, "internal/repo/bench/testdata/plain")}, env, operations)
+
+	costs := c.measure(scaled(75, 1))
+	job, plain := costs["refill"], costs["plain"]
+	if want, got := c.maskedRequests("refill"), c.maskedRequests("plain"); got != want {
+		t.Fatalf("update testdata/plain, which sent:\n%s\nThe job sent:\n%s", got, want)
+	}
+
+	report(t, row{goalColdGo, "plain Go handler with the same requests", "", plain.String(), control})
+	report(t, row{goalColdGo, "Go job", "", job.String(), control})
+	report(t, row{
+		goalColdGo, "  relative to the plain handler", "CPU ≤ 1.10",
+		fmt.Sprintf("wall %.2f, CPU %.2f", job.wall/plain.wall, job.cpu/plain.cpu), check(job.cpu <= 1.1*plain.cpu),
+	})
+}
+
+// TestColdTickPython compares what the layer and Powertools idempotency add to a Python function.
+func TestColdTickPython(t *testing.T) {
+	python := runtimeCommand(t, "RUNTIME_PYTHON")
+	wrapper := []string{build(t, "cmd/solotick-wrapper")}
+	for _, app := range []struct {
+		module, what string
+		operations   []string
+	}{
+		{"empty", "Python without boto3", nil},
+		{"refill", "Python with boto3", []string{"UpdateItem"}},
+	} {
+		c := newColdTicks(t)
+		env := map[string]string{
+			"APP":                app.module,
+			"SOLOTICK_SPEC":      "{}",
+			"PYTHONPATH":         filepath.Join(os.Getenv("RUNTIME_LIBRARIES"), "python"),
+			"REQUESTS_CA_BUNDLE": c.boto3Roots(python[0]), // the wrapper would also load AWS_CA_BUNDLE
+		}
+		alone := slices.Concat(python, []string{app.module + ".handler"})
+		idempotent := slices.Concat(python, []string{"idempotent.handler"})
+		c.add("alone", alone, env, app.operations)
+		c.add("layer", slices.Concat(wrapper, alone), env, append([]string{"UpdateItem", "UpdateItem", "PutEvents", "PutEvents"}, app.operations...))
+		c.add("powertools", idempotent, env, append([]string{"PutItem", "UpdateItem"}, app.operations...))
+
+		costs := c.measure(scaled(15, 1))
+		layer := costs["layer"].minus(costs["alone"])
+		powertools := costs["powertools"].minus(costs["alone"])
+
+		report(t, row{goalColdPython, app.what, "", costs["alone"].String(), control})
+		report(t, row{goalColdPython, "  added by Powertools idempotency", "", powertools.String(), control})
+		report(t, row{goalColdPython, "  added by the layer", "both < Powertools", layer.String(), check(layer.wall < powertools.wall && layer.cpu < powertools.cpu)})
+	}
+}
+
+// coldCost is the time in milliseconds from the start of a function's process to its response.
+type coldCost struct{ wall, cpu float64 }
+
+func (c coldCost) minus(base coldCost) coldCost {
+	return coldCost{c.wall - base.wall, c.cpu - base.cpu}
+}
+
+func (c coldCost) String() string { return fmt.Sprintf("wall %.1f ms, CPU %.1f ms", c.wall, c.cpu) }
+
+// coldTicks measures functions that start a new process for each tick.
+type coldTicks struct {
+	*service
+	remote *remote
+	root   string            // the functions' working directory
+	env    map[string]string // variables of every function
+
+	operations map[string][]string     // what each function must send per tick, sorted
+	sent       map[string][]apiRequest // each function's requests for its last tick
+}
+
+func newColdTicks(t *testing.T) *coldTicks {
+	t.Helper()
+	s, _ := newService(t)
+	c := &coldTicks{service: s, remote: newRemote(t), root: t.TempDir(), operations: map[string][]string{}, sent: map[string][]apiRequest{}}
+	if err := os.CopyFS(c.root, os.DirFS(filepath.Join(root(t), "internal/repo/bench/testdata/python"))); err != nil {
+		t.Fatal(err)
+	}
+
+	c.env = map[string]string{
+		"AWS_EC2_METADATA_DISABLED":    "true",
+		"AWS_ENDPOINT_URL":             c.remote.dynamoDB.URL,
+		"AWS_ENDPOINT_URL_EVENTBRIDGE": c.remote.eventBridge.URL,
+		// Go still loads the system's root certificates, from their directory.
+		"SSL_CERT_FILE": c.writeRoots("go.pem", nil),
+	}
+	return c
+}
+
+// writeRoots writes a file with the given root certificates and the emulators' certificate.
+func (c *coldTicks) writeRoots(name string, roots []byte) (path string) {
+	c.t.Helper()
+	path = filepath.Join(c.root, name)
+	if err := os.WriteFile(path, slices.Concat(roots, c.remote.certificate()), 0o600); err != nil {
+		c.t.Fatal(err)
+	}
+	return path
+}
+
+// boto3Roots returns a file with boto3's default root certificates and the emulators' certificate.
+func (c *coldTicks) boto3Roots(python string) (path string) {
+	c.t.Helper()
+	const script = "from botocore.httpsession import get_cert_path; print(open(get_cert_path(True)).read())"
+	roots, err := exec.CommandContext(c.t.Context(), python, "-c", script).Output()
+	if err != nil {
+		c.t.Fatalf("read boto3's root certificates: %v", err)
+	}
+	return c.writeRoots("boto3.pem", roots)
+}
+
+// add creates a function that must send the given operations for each tick, in any order.
+func (c *coldTicks) add(name string, command []string, env map[string]string, operations []string) {
+	c.t.Helper()
+	f := lambda.Function{Name: name, Bootstrap: command[0], Args: command[1:], Root: c.root, Env: maps.Clone(c.env), Timeout: 2 * time.Minute}
+	maps.Copy(f.Env, env)
+	if err := c.Create(f); err != nil {
+		c.t.Fatal(err)
+	}
+	c.operations[name] = slices.Sorted(slices.Values(operations))
+}
+
+// measure returns each function's median cost.
+func (c *coldTicks) measure(rounds int) map[string]coldCost {
+	c.t.Helper()
+	names := slices.Sorted(maps.Keys(c.operations))
+
+	// Ticks are a minute apart, so that none is a duplicate, and none is in the future.
+	due := time.Now().Add(-time.Duration((rounds+1)*len(names)) * time.Minute)
+	next := func() time.Time {
+		due = due.Add(time.Minute)
+		return due
+	}
+
+	// The first tick creates the lock item and compiles the Python source.
+	for _, name := range names {
+		c.tick(name, next())
+	}
+
+	cpuTimes := map[string][]float64{}
+	wallTimes := samples(rounds, names, func(name string) time.Duration {
+		wall, used := c.tick(name, next())
+		cpuTimes[name] = append(cpuTimes[name], float64(used))
+		c.checkOperations(name)
+		return wall
+	})
+
+	costs := map[string]coldCost{}
+	for _, name := range names {
+		costs[name] = coldCost{median(wallTimes[name]) / 1e6, median(cpuTimes[name]) / 1e6}
+	}
+	return costs
+}
+
+// scheduledEvent is the format of a rule's default event. Its argument is the tick.
+const scheduledEvent = `{"version": "0", "id": "53dc4d37-cffa-4f76-80c9-8b7d4a4d2eaa", "detail-type": "Scheduled Event", "source": "aws.events",
+	"account": "123456789012", "time": %q, "region": "us-east-1", "resources": ["arn:aws:events:us-east-1:123456789012:rule/hourly"], "detail": {}}`
+
+// tick starts a function, delivers one tick and stops the function.
+func (c *coldTicks) tick(name string, due time.Time) (wall, used time.Duration) {
+	c.t.Helper()
+	res := c.invoke(name, fmt.Sprintf(scheduledEvent, due.UTC().Format(time.RFC3339)))
+	used = treeCPU(c.t, c.pid(name, res.Environment)) // the emulator has frozen the processes
+	wall = c.stop(name, res) + res.Duration
+	c.sent[name] = c.remote.takeRequests()
+	return wall, used
+}
+
+// checkOperations fails the test if a function's last tick was skipped, or sent other requests.
+func (c *coldTicks) checkOperations(name string) {
+	c.t.Helper()
+	var operations []string
+	for _, r := range c.sent[name] {
+		operations = append(operations, r.operation)
+	}
+	slices.Sort(operations)
+
+	if !slices.Equal(operations, c.operations[name]) {
+		c.t.Fatalf("%s sent %v, want %v", name, operations, c.operations[name])
+	}
+}
+
+// changing matches the text that changes with every run.
+var changing = regexp.MustCompile(strings.Join([]string{
+	`[\da-f]{8}-[\da-f-]{27}`, // a request ID
+	`[\da-f]{32}`,             // a log stream's suffix
+	`(\w{9}-)?[A-Z2-7]{16,}`,  // a run ID, an owner or a version
+	`\d[\d.]*`,                // a number, or a part of a time
+}, "|"))
+
+// maskedRequests lists the requests of a function's last tick, without its name, IDs and numbers.
+func (c *coldTicks) maskedRequests(name string) string {
+	c.t.Helper()
+	var lines []string
+	for _, r := range c.sent[name] {
+		var body any
+		if err := json.Unmarshal([]byte(r.body), &body); err != nil {
+			c.t.Fatal(err)
+		}
+
+		line := fmt.Sprint(r.operation, " ", body) // sorts the keys
+		line = strings.ReplaceAll(line, name, "?")
+		lines = append(lines, changing.ReplaceAllString(line, "?"))
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
+// treeCPU returns the CPU time of a process and its live descendants.
+func treeCPU(t *testing.T, pid int) time.Duration {
+	t.Helper()
+	var clock unix.Timespec
+	if err := unix.ClockGettime(int32(^pid<<3|2), &clock); err != nil { // the ID that clock_getcpuclockid returns
+		t.Fatalf("read the CPU time of process %d: %v", pid, err)
+	}
+	total := time.Duration(clock.Nano())
+
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	if len(lists) == 0 {
+		t.Fatalf("list the children of process %d: the kernel must have CONFIG_PROC_CHILDREN", pid)
+	}
+	for _, list := range lists {
+		children, _ := os.ReadFile(list) // fails if the thread has exited
+		for field := range strings.FieldsSeq(string(children)) {
+			child, _ := strconv.Atoi(field)
+			total += treeCPU(t, child)
+		}
+	}
+	return total
+}

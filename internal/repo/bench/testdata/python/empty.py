@@ -1,0 +1,5 @@
+"""An empty handler."""
+
+
+def handler(event: object, context: object) -> None:
+    pass
