@@ -101,7 +101,7 @@ func (t *target) announceCoverage(ctx context.Context, client *operator.Client, 
 		return err
 	}
 
-	name := r.Job.Spec.Name
+	name := r.Job.Name()
 	words := show.In(operator.Zone(r.Job))
 	if covered.Since.IsZero() {
 		t.warn(fmt.Sprintf("the rerun of %s has no known start, so it covers all time up to %s, and all earlier work may repeat", name, words.Tick(covered.Tick)))
