@@ -188,7 +188,8 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	}
 
 	if r.token == math.MaxInt64 {
-		return fmt.Errorf("fencing token %d is at its maximum: use a new lock name, and reset the tokens stored in fenced resources", r.token)
+		return fmt.Errorf("fencing token %d is at its maximum: use a new lock name, and reset the tokens stored in fenced resources; "+
+			"for a job, also set its last completed tick before it runs", r.token)
 	}
 	if a.ext != nil {
 		if err := a.ext.Refuse(a.newWrite(clock.Instant{}), item); err != nil {

@@ -78,7 +78,9 @@ type NotALockError struct {
 
 // Error names the lock, the table and what is wrong with the item.
 func (e *NotALockError) Error() string {
-	return fmt.Sprintf("lockkit: the item at the key of lock %q in table %q is not a lock: %s; choose another lock name, or move the item", e.Lock, e.Table, e.Why)
+	return fmt.Sprintf("lockkit: the item at the key of lock %q in table %q is not a lock: %s; "+
+		"if the item was never this lock, choose another lock name or move the item; otherwise follow "+
+		"https://github.com/solotick/solotick/blob/main/docs/repairs.md#repair-a-lock", e.Lock, e.Table, e.Why)
 }
 
 // Is matches [ErrNotALock].

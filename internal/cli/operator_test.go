@@ -349,7 +349,7 @@ func TestWhySuggestsManualRepairs(t *testing.T) {
 	if err := w.DB.Put(testTable, key); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitFailed, "why report", "lock item is invalid", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
+	w.want(exitFailed, "why report", "lock item is invalid", "docs/repairs.md#repair-a-lock", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
 	page, err := os.ReadFile("../../docs/repairs.md")
 	if err != nil || !strings.Contains(string(page), "\n## Repair a lock\n") {
 		t.Errorf("the section is missing from the manual: %v", err)

@@ -77,7 +77,7 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 	case seen.Table != c.locks.Table():
 		return fmt.Errorf("control: release of job %s: the given State was read from table %q, but must come from table %q", quoteJob(seen.Job), seen.Table, c.locks.Table())
 	case seen.Token == math.MaxInt64:
-		return fmt.Errorf("control: release of job %s in table %q: fencing token %d is too large to increment: use a new job name, and reset the tokens stored in fenced resources", quoteJob(seen.Job), seen.Table, seen.Token)
+		return fmt.Errorf("control: release of job %s in table %q: fencing token %d is too large to increment: %s", quoteJob(seen.Job), seen.Table, seen.Token, maxTokenRemedy)
 	}
 
 	record := wire.Record{Owner: seen.Owner}

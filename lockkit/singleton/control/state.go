@@ -232,16 +232,20 @@ func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 	return run, prev
 }
 
+// maxTokenRemedy is the remedy for a token that cannot be raised. A new lock has no completed tick, so a rename
+// alone would repeat the job's earlier work.
+const maxTokenRemedy = "use a new job name, set its last completed tick before it runs, and reset the tokens stored in fenced resources"
+
 // readProgress decodes the ticks, gap, step and cursor.
 func readProgress(s *State, item lockkit.Item) {
 	var err error
 	if s.Token == math.MaxInt64 {
-		addInvalid(s, "no run can start", fmt.Errorf("invalid lock attribute %q: fencing token %d is too large to increment; use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
+		addInvalid(s, "no run can start", fmt.Errorf("invalid lock attribute %q: fencing token %d is too large to increment; %s", lockkit.AttrFence, s.Token, maxTokenRemedy))
 	}
 
 	s.Tick, err = wire.DoneTick(item)
 	if err != nil {
-		addInvalid(s, "every tick fails unless it is forced", err)
+		addInvalid(s, "every tick fails, and a forced run can also repeat that work", err)
 	}
 	if gap := wire.ReadGap(item); gap != (wire.Gap{}) {
 		s.Gap = new(Gap(gap))

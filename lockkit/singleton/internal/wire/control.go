@@ -77,13 +77,13 @@ func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error)
 	case p.ID == "":
 		return p, true, fmt.Errorf("invalid lock attribute \"paused\": field %q is %s, but must be a non-empty string; %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseRemedy)
 	case !ok:
-		return p, true, fmt.Errorf("invalid lock attribute \"paused\": field %q is %s, but must be a number of Unix milliseconds; replace the pause, or remove the attribute", KeyUntil, attribute.Describe(until))
+		return p, true, fmt.Errorf("invalid lock attribute \"paused\": field %q is %s, but must be a number of Unix milliseconds; replace the pause, or remove the attribute to resume the job", KeyUntil, attribute.Describe(until))
 	default:
 		return p, true, nil
 	}
 }
 
-const pauseRemedy = "pause the job again, or remove the attribute"
+const pauseRemedy = "pause the job again, or remove the attribute to resume the job"
 
 // Stop is the value of the stop attribute: a stop request for one specific holder. Stops are
 // comparable.

@@ -170,7 +170,7 @@ func (c Cursor) Value() types.AttributeValue {
 func ReadCursor(item lockkit.Item) (Cursor, error) {
 	c, err := decodeCursor(item[lockkit.AttrCursor])
 	if err != nil {
-		return Cursor{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the tick from its first page", lockkit.AttrCursor, err)
+		return Cursor{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the tick from its first page, which repeats its writes", lockkit.AttrCursor, err)
 	}
 	return c, nil
 }

@@ -14,7 +14,9 @@ import (
 
 // DoneTick returns the last completed tick, or zero if there is none.
 func DoneTick(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrTick, "to reset the job's progress")
+	const remedy = "without the attribute, the job can repeat all its earlier work, so follow " +
+		"https://github.com/solotick/solotick/blob/main/docs/repairs.md#repair-a-lock"
+	return tick(item, lockkit.AttrTick, remedy)
 }
 
 // AttrRuleTick holds the last tick that an EventBridge rule delivered and a run completed.
@@ -31,23 +33,23 @@ func RuleTick(item lockkit.Item) time.Time {
 // Start reads the start of the job's first interval, or zero if none is stored.
 // It is meaningful only while no tick is completed.
 func Start(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrStart, "to derive the first interval from the next tick")
+	return tick(item, lockkit.AttrStart, "correct the attribute, or remove it, which can drop the oldest work of the first interval")
 }
 
 // PendingTick returns the queued tick, or zero if the queue is empty. The tick may already be
 // completed, so callers must compare it with the last completed tick.
 func PendingTick(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrPending, "to drop the queued tick")
+	return tick(item, lockkit.AttrPending, "correct the attribute, or remove it to drop the queued tick")
 }
 
-func tick(item lockkit.Item, name, removalEffect string) (time.Time, error) {
+func tick(item lockkit.Item, name, remedy string) (time.Time, error) {
 	v, ok := item[name]
 	if !ok {
 		return time.Time{}, nil
 	}
 	at := readTime(v)
 	if at.IsZero() {
-		return at, fmt.Errorf("invalid lock attribute %q: the value is %s, but must be %s; correct the attribute, or remove it %s", name, attribute.Describe(v), expectedTime, removalEffect)
+		return at, fmt.Errorf("invalid lock attribute %q: the value is %s, but must be %s; %s", name, attribute.Describe(v), expectedTime, remedy)
 	}
 	return at, nil
 }

@@ -48,7 +48,7 @@ func ReadRerun(item lockkit.Item) (Rerun, error) {
 	v := item[lockkit.AttrRerun]
 	c, err := decodeCursor(v)
 	if err != nil {
-		return Rerun{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the rerun from its first page", lockkit.AttrRerun, err)
+		return Rerun{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the rerun from its first page, which repeats its writes", lockkit.AttrRerun, err)
 	}
 	return Rerun{ID: text(mapOf(v)[KeyID]), Cursor: c, Done: mapOf(v)[keyFinished] != nil}, nil
 }
