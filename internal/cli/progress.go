@@ -179,5 +179,5 @@ func (t *target) applyEdit(ctx context.Context, client *operator.Client, edit ch
 
 func (t *target) newEdit(ctx context.Context, j catalog.Job, seen control.State, f progressFlags) change.Edit {
 	confirm := func(text string) error { return t.confirm(ctx, text, f.yes) }
-	return change.Edit{Job: j, Seen: seen, By: t.operatorName(), Reason: f.reason, Confirm: confirm}
+	return change.Edit{Job: j, Seen: seen, By: t.operatorName(), Reason: f.reason, Confirm: confirm, FormatCommand: t.commandLine}
 }

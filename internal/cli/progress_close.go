@@ -42,7 +42,6 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j catal
 	if j.CatchesUp() {
 		last = newestTickIn(state, first, last)
 	}
-	edit.FormatCommand = t.commandLine
 	done, err := change.Close(ctx, client, edit, first, last)
 	switch {
 	case errors.Is(err, health.ErrUseSkip):

@@ -29,6 +29,7 @@ type pastRun struct {
 	events.Header           // At is when the run ended, or zero if it has not
 	began         time.Time // zero if unknown
 	manual        bool      // false for a run of [RunDue], which imitates the trigger
+	forced        bool
 }
 
 // EarlierRerun says when and by whom one of the ascending ticks has already been rerun, or returns "".
@@ -76,7 +77,7 @@ func completedRuns(ctx context.Context, c *operator.Client, j catalog.Job, q his
 		}
 		r.Tick = cmp.Or(r.RunsTick, r.Tick)
 		if within(q, r.Tick) {
-			runs = append(runs, pastRun{Header: r.Header, began: r.Began, manual: r.Forced || r.TickSource == events.KindManual})
+			runs = append(runs, pastRun{Header: r.Header, began: r.Began, manual: r.Forced || r.TickSource == events.KindManual, forced: r.Forced})
 		}
 	}
 	slices.SortFunc(runs, func(a, b pastRun) int { return a.At.Compare(b.At) })
@@ -88,7 +89,7 @@ func completedRuns(ctx context.Context, c *operator.Client, j catalog.Job, q his
 func rerunOnLock(s control.State) (_ pastRun, found bool) {
 	last := health.LastRun(s)
 	header := events.Header{Job: s.Job, Tick: last.Tick, Token: s.Token, RequestID: last.RequestID, At: last.Ended}
-	run := pastRun{Header: header, began: last.Started, manual: true}
+	run := pastRun{Header: header, began: last.Started, manual: true, forced: true}
 	if !s.Held() {
 		finished := s.Rerun != nil && s.Rerun.Done && s.Rerun.Tick.Equal(last.Tick)
 		return run, finished && last.Outcome == string(singleton.Completed)
@@ -121,7 +122,11 @@ func requestOf(ctx context.Context, c *operator.Client, r pastRun) events.Contro
 }
 
 func describeRerun(r pastRun, request events.ControlChanged, zone *time.Location) string {
-	text := fmt.Sprintf("the tick of %s was already rerun at %s", show.Moment(r.Tick, zone), show.Moment(r.At.Truncate(time.Second), zone))
+	how := "run manually"
+	if r.forced {
+		how = "rerun"
+	}
+	text := fmt.Sprintf("the tick of %s was already %s at %s", show.Moment(r.Tick, zone), how, show.Moment(r.At.Truncate(time.Second), zone))
 	if r.At.IsZero() {
 		text = fmt.Sprintf("a rerun of the tick of %s has not ended, and was started at %s", show.Moment(r.Tick, zone), show.Moment(r.began.Truncate(time.Second), zone))
 	}

@@ -317,7 +317,7 @@ func (o *onCall) promptWarns(step adviceStep) bool {
 	defer func() { o.Answers = answers }()
 	o.Answers = "n\n"
 	prompt := o.Shell(o.filled(step)).Stderr
-	return strings.Contains(prompt, "already rerun") || strings.Contains(prompt, "was closed")
+	return strings.Contains(prompt, "already rerun") || strings.Contains(prompt, "already run manually") || strings.Contains(prompt, "was closed")
 }
 
 // closeWhatRan checks the log if the step says so. It closes the step's ticks whose work has run, and reports
