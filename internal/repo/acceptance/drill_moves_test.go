@@ -26,10 +26,14 @@ var moveDrills = []drillPlan{
 		d.rename(func() { d.f.Alias = "" })
 	}},
 	{name: "rename-second-attempt", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
-		d.oldLock = d.lock()
+		old := d.f
 		d.f.Name = "digest"
-		d.copyProgress("Copy the progress")
-		d.f.Name = "report" // the deployment fails
+		d.copyProgress(old)
+
+		renamed := d.f // the operator rolls back
+		d.f = old
+		d.disabled = false
+		d.replace(renamed)
 		d.do("resume report")
 		d.passTick()
 		d.rename(func() { d.f.Name = "digest" })
@@ -100,15 +104,7 @@ var moveDrills = []drillPlan{
 		d.ignoresSince = true
 		d.convertToNamed()
 	}},
-	{name: "stack", kinds: stackKinds, keepsPause: true, steps: func(d *drill) {
-		d.oldLock = d.lock()
-		d.moveOn()
-		d.deployDisabled("report")
-		d.wait()
-		d.copyProgress("Move to another stack")
-		d.deploy()
-		d.finishMove()
-	}},
+	{name: "stack", kinds: stackKinds, keepsPause: true, steps: (*drill).moveStack},
 	{name: "region", kinds: adoptedKinds + stackKinds, keepsPause: true, steps: (*drill).moveRegion},
 	{name: "template", kinds: "stack", keepsPause: true, steps: (*drill).leaveTemplate},
 }
@@ -119,37 +115,70 @@ func (d *drill) moveSection(heading string) *manualSection {
 
 // rename deploys an edit of the function that can change the lock's name.
 func (d *drill) rename(edit func()) {
-	old, oldLock := d.f, d.status().Job
+	old := d.f
 	edit()
 
-	switch {
-	case !d.catchesUp():
-		if lockItem(d.Installation, d.lock()) != nil {
-			d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
-		}
-		pause := d.moveSection("Rename a plain function").next("pause", d.names())
-		if d.wasPaused {
-			d.do(pause)
-		}
-	case d.lock() != oldLock:
-		d.oldLock = oldLock
-		d.copyProgress("Copy the progress")
+	if d.catchesUp() {
+		d.copyProgress(old)
+	} else {
+		d.renamePlainFunction(old)
 	}
-
-	d.replace(old)
 	d.finishMove()
 }
 
-// copyProgress follows the steps that precede the deployment.
-func (d *drill) copyProgress(heading string) {
-	s := d.moveSection(heading)
-	d.do(s.next("pause", d.names()))
-
-	startFrom := s.next("--start-from", d.names())
-	if d.try(startFrom, "already has progress") != "" {
-		d.resetLock(d.lock(), time.Time{})
-		d.do(startFrom)
+func (d *drill) renamePlainFunction(old simulation.Function) {
+	if lockItem(d.Installation, d.lock()) != nil {
+		d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
 	}
+	pause := d.moveSection("Rename a plain function").next("pause", d.names())
+	if d.wasPaused {
+		d.do(pause)
+	}
+	d.replace(old)
+}
+
+// copyProgress replaces the old job with a disabled job that has its progress.
+func (d *drill) copyProgress(old simulation.Function) {
+	s := d.moveSection("Copy the progress")
+	names := placeholders{"JOB": d.f.Name, "OLD_JOB": old.Name}
+	d.do(s.next("pause", names))
+	before := d.readStatus(s.next("status", names))
+	d.wantStatus(before, d.data.lastDone(), true)
+	names["OLD_LOCK"] = before.Job
+
+	if old.Runtime != d.f.Runtime {
+		d.disable()
+	}
+	d.disabled = true
+	d.replace(old)
+	d.wait()
+
+	after := d.readStatus(s.next("status", names))
+	startFrom := s.next("--start-from", names)
+	if after.Job != before.Job {
+		d.oldLock = before.Job
+		d.startFrom(startFrom, after.Job)
+	}
+}
+
+func (d *drill) startFrom(step, lock string) {
+	if d.try(step, "already has progress") != "" {
+		d.resetLock(lock, time.Time{})
+		d.do(step)
+	}
+}
+
+func (d *drill) moveStack() {
+	s := d.moveSection("Move to another stack")
+	names := placeholders{"JOB": "report", "OLD_JOB": "report", "OLD_STACK": "old", "NEW_STACK": "solotick"}
+	d.oldLock = d.lock()
+	d.moveOn()
+	d.disable()
+
+	d.do(s.next("pause", names))
+	d.wantStatus(d.readStatus(s.next("status", names)), d.data.lastDone(), true)
+	d.startFrom(s.next("--start-from", names), d.lock())
+	d.finishMove()
 }
 
 func (d *drill) recoverFromRename() {
@@ -166,8 +195,16 @@ func (d *drill) recoverFromRename() {
 }
 
 func (d *drill) recordWork() {
-	d.do(d.moveSection("Record work done without the lock").next("pause", d.names()))
+	if d.omits != "disable" {
+		d.disable()
+	}
+	d.recordWorkOfDisabledJob()
+}
+
+// recordWorkOfDisabledJob starts at step 2.
+func (d *drill) recordWorkOfDisabledJob() {
 	d.takeLock()
+	d.do(d.moveSection("Record work done without the lock").next("pause", d.names()))
 	d.setLastTick(d.data.lastDone())
 	d.finishMove()
 }
@@ -194,7 +231,11 @@ func (d *drill) takeLock() {
 }
 
 func (d *drill) endBypass() {
+	pause := d.moveSection("End a bypass").next("pause", d.names())
 	if d.catchesUp() {
+		d.lockMustExist = true
+		d.do(pause)
+		d.lockMustExist = false
 		d.recordWork()
 		return
 	}
@@ -228,16 +269,15 @@ func (d *drill) convertToNamed() {
 	if !d.removed {
 		d.oldLock = d.lock()
 		d.do("pause report --reason move --replace")
+		d.wantStatus(d.status(), d.data.lastDone(), true)
 	}
+	d.disable()
 
 	d.DeleteTrigger("report")
 	d.f.Runtime = simulation.GoStart
 	d.inStack = true
 	d.moveOn()
-	d.deployDisabled("report")
-	d.wait()
-
-	d.recordWork()
+	d.recordWorkOfDisabledJob()
 }
 
 func (d *drill) moveRegion() {
@@ -247,12 +287,10 @@ func (d *drill) moveRegion() {
 	d.wantStatus(d.readStatus(s.next("status", nil)), d.data.lastDone(), true)
 
 	d.moveOn()
-	if d.inStack {
-		d.deployDisabled("report")
-	}
+	d.disabled = true
 	d.wait()
 
-	d.recordWork()
+	d.recordWorkOfDisabledJob()
 }
 
 // leaveTemplate migrates a job whose handler reads since.
@@ -260,16 +298,18 @@ func (d *drill) leaveTemplate() {
 	s := readSection(d.T, "../infra/template/README.md", "Migrate to the installation")
 	names := placeholders{"OLD": "old", "JOB": "report", "FUNCTION": "report"}
 	d.oldLock = d.lock()
-	d.deployDisabled("report")
-	d.wait()
+	d.disable()
 	d.do(s.next("pause", names))
+	d.wantStatus(d.status(), d.data.lastDone(), true)
 
 	d.inStack = false
+	d.disabled = false // the function has no trigger yet
 	d.moveOn()
 	d.f = simulation.Function{Name: "report", Spec: `{"maxAge":"1m"}`}
 	d.deploy()
 	d.wait()
 	d.do(s.next("--start-from", names))
+	d.wantStatus(d.status(), d.data.lastDone(), false)
 	if d.wasPaused {
 		d.do("pause report --reason earlier")
 	}
@@ -289,26 +329,20 @@ func (d *drill) tickOf(due time.Time) time.Time {
 }
 
 func (d *drill) setLastTick(due time.Time) {
-	done := d.status().Done
-	if !done.Before(due) {
+	if !d.status().Done.Before(due) {
 		return
 	}
 
 	names := d.names()
 	names["LAST"] = utcText(d.tickOf(due))
-	names["FIRST"] = "1970-01-01"
-	if !done.IsZero() {
-		names["FIRST"] = utcText(d.tickOf(d.data.dues(done, due)[0]))
-	}
 
-	s := d.moveSection("Set the last completed tick")
-	skip := s.next("--skip", names)
+	skip := d.moveSection("Set the last completed tick").next("--skip", names)
 	if failure := d.try(skip, "appears to have crashed"); failure != "" {
-		d.do(strings.Split(failure, "`")[1])
+		d.do(quotedCommand(failure))
 		d.do(skip)
 	}
 	d.marked = due
-	d.try(s.next("--close", names), health.ErrNothingToClose.Error())
+	d.try(quotedCommand(d.output), health.ErrNothingToClose.Error())
 }
 
 func (d *drill) finishMove() {
@@ -316,7 +350,13 @@ func (d *drill) finishMove() {
 	s := d.moveSection("Finish the move")
 	got := d.readStatus(s.next("status", d.names()))
 	if d.catchesUp() && !got.Done.Truncate(time.Minute).Equal(d.data.lastDone()) {
-		d.problem("before the resume, status shows the tick %v, want %v", got.Done, d.data.lastDone())
+		d.problem("before the job can run, status shows the tick %v, want %v", got.Done, d.data.lastDone())
+	}
+
+	if d.disabled {
+		d.disabled = false
+		d.deploy()
+		d.wait()
 	}
 
 	d.checkEarlierPause()

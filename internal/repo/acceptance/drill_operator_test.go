@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
+var drillJobName = regexp.MustCompile(`report|digest`)
+
 func (d *drill) wait()     { d.Pass(d.step) }
 func (d *drill) passTick() { d.PassTicks(&simulation.Function{Schedule: d.schedule}, 1) }
 
@@ -32,12 +35,14 @@ func (d *drill) do(step string) { d.try(step, "") }
 // try returns its output.
 func (d *drill) try(step, announced string) (failure string) {
 	defer d.wait()
+	d.output = ""
 	if slices.Contains(strings.Fields(step), d.omits) {
 		return ""
 	}
 
 	for line := range strings.Lines(step) {
-		out := d.Shell(strings.TrimSpace(line))
+		out := d.enter(strings.TrimSpace(line))
+		d.output += out.Stdout
 		switch {
 		case out.Code == exitOK:
 		case announced != "" && strings.Contains(out.Stderr, announced):
@@ -47,6 +52,23 @@ func (d *drill) try(step, announced string) (failure string) {
 		}
 	}
 	return ""
+}
+
+// enter runs a command. An operator who mistypes gets each name in it wrong, and corrects the name only after an
+// error, or after the warning that the manual mentions.
+func (d *drill) enter(line string) simulation.Output {
+	if !d.mistypes {
+		return d.Shell(line)
+	}
+
+	for _, at := range drillJobName.FindAllStringIndex(line, -1) {
+		out := d.Shell(line[:at[1]] + "-2" + line[at[1]:])
+		warns := strings.Contains(out.Stderr, "No lock with this name") && d.lockMustExist
+		if out.Code == exitOK && !warns {
+			return out
+		}
+	}
+	return d.Shell(line)
 }
 
 func (d *drill) status() status.Status { return d.readStatus("solotick status " + d.f.Name) }
@@ -117,7 +139,7 @@ func (d *drill) lock() string {
 
 // names returns the values of the manual's placeholders.
 func (d *drill) names() placeholders {
-	return placeholders{"JOB": d.f.Name, "LOCK": d.lock(), "OLD_LOCK": d.oldLock, "TABLE": "solotick", "OLD_STACK": "old", "NEW_STACK": "solotick"}
+	return placeholders{"JOB": d.f.Name, "LOCK": d.lock(), "TABLE": "solotick"}
 }
 
 func (d *drill) deploy() {
@@ -128,20 +150,37 @@ func (d *drill) deploy() {
 	}
 
 	if d.inStack {
-		deployed := d.DeployJob(manifest.Job{Spec: d.stackSpec(f.Name)})
+		deployed := d.DeployJob(manifest.Job{Spec: d.stackSpec(f.Name), Disabled: d.disabled})
 		deployed.Work = f.Work
 		deployed.Bypass = f.Bypass
 		return
 	}
 
+	if d.disabled {
+		f.Spec = strings.Replace(f.Spec, afterImport, "", 1)
+	}
 	d.Deploy(&f)
+	if d.disabled && f.Schedule != "" {
+		d.disableTrigger()
+	}
 	if d.removed {
 		d.Account.Edit(func() { d.Account.Function(f.Name)["Timeout"] = 30 })
 	}
 }
 
-func (d *drill) deployDisabled(name string) {
-	d.DeployJob(manifest.Job{Spec: d.stackSpec(name), Disabled: true}).Work = d.data.handleInterval
+// disable follows "Disable a job". Later deployments keep the job disabled.
+func (d *drill) disable() {
+	d.disabled = true
+	if d.inStack {
+		d.deploy()
+	} else {
+		d.disableTrigger()
+	}
+	d.wait()
+}
+
+func (d *drill) disableTrigger() {
+	d.EditTrigger(d.f.Name, func(trigger accounttest.Object) { trigger["State"] = "DISABLED" })
 }
 
 func (d *drill) stackSpec(name string) job.Spec {

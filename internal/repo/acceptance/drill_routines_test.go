@@ -13,7 +13,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-const threePartitions = `{"finishWithin":"1h","partitions":3}`
+const (
+	threePartitions = `{"finishWithin":"1h","partitions":3}`
+	afterImport     = `"after":"import",`
+)
 
 var routineDrills = []drillPlan{
 	{name: "adopt", kinds: plainKinds, before: (*drill).omitSolotick, steps: (*drill).takeLock},
@@ -111,7 +114,7 @@ func (d *drill) deployUpstream() {
 
 func (d *drill) followUpstream() {
 	d.f.Schedule = ""
-	d.f.Spec = strings.Replace(d.f.Spec, "{", `{"after":"import",`, 1)
+	d.f.Spec = strings.Replace(d.f.Spec, "{", "{"+afterImport, 1)
 }
 
 func (d *drill) becomeDownstream() {

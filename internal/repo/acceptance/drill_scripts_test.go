@@ -87,13 +87,13 @@ func TestDrillResetRejectsChangedLockAndInvalidTick(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newScriptTable(t)
-			save, overwrite, _ := resetScripts(t, "report", c.last)
+			steps := readResetSteps(t, "report")
 			s.put("report", c.saved)
-			s.run(save)
+			s.run(steps.save)
 			s.put("report", c.later)
 			before := s.item("report")
 
-			if _, err := runAWSScript(t, s.endpoint, overwrite); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := runAWSScript(t, s.endpoint, steps.overwriteWith(c.last)); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 			if !reflect.DeepEqual(s.item("report"), before) {
@@ -105,19 +105,19 @@ func TestDrillResetRejectsChangedLockAndInvalidTick(t *testing.T) {
 
 func TestDrillResetKeepsHighTokenAndCopy(t *testing.T) {
 	s := newScriptTable(t)
-	save, overwrite, file := resetScripts(t, "report", "")
+	steps := readResetSteps(t, "report")
 	s.put("report", lockkit.Item{"_type": attribute.String("damaged"), "fence": attribute.Number(futureToken)})
 
-	s.run(save)
-	s.run(overwrite)
+	s.run(steps.save)
+	s.run(steps.overwriteWith(""))
 	if got := s.token("report"); got <= futureToken {
 		t.Errorf("the token has fallen to %d", got)
 	}
 
-	if _, err := runAWSScript(t, s.endpoint, save); err == nil {
+	if _, err := runAWSScript(t, s.endpoint, steps.save); err == nil {
 		t.Error("a second attempt may overwrite the copy")
 	}
-	if got := s.run("jq -r .Item._type.S " + file); got != "damaged" {
+	if got := s.run("jq -r .Item._type.S " + steps.file); got != "damaged" {
 		t.Errorf("the copy has the type %q", got)
 	}
 }

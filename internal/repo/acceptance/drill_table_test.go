@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,14 +26,18 @@ import (
 
 var tableDrills = []drillPlan{
 	{name: "repair", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
-		d.repair(d.lock(), d.tickOf(d.data.lastDone()))
+		d.repair(d.lock(), "fence", d.tickOf(d.data.lastDone()))
 	}},
+	{name: "repair-tick", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
+		d.repair(d.lock(), "tick", d.tickOf(d.data.lastDone()))
+	}},
+	{name: "reset-between-ticks", kinds: adoptedKinds + stackKinds, steps: (*drill).resetBetweenTicks},
 	{name: "repair-after-crash", kinds: adoptedKinds, mayPage: true, steps: func(d *drill) {
 		last := d.tickOf(d.data.lastDone())
 		d.warned = append(d.warned, d.crash())
-		d.repair(d.lock(), last)
+		d.repair(d.lock(), "fence", last)
 	}},
-	{name: "repair-partition", kinds: "partitioned", mayPage: true, steps: func(d *drill) { d.repair(d.lock()+"#p01", time.Time{}) }},
+	{name: "repair-partition", kinds: "partitioned", mayPage: true, steps: func(d *drill) { d.repair(d.lock()+"#p01", "fence", time.Time{}) }},
 	{name: "raise-token", kinds: adoptedKinds, steps: (*drill).raiseLoweredTokens},
 	{name: "raise-token-after-crash", kinds: adoptedKinds, mayPage: true, steps: func(d *drill) {
 		d.crash()
@@ -78,11 +83,11 @@ func (d *drill) crash() time.Time {
 	return tick
 }
 
-// repair damages a lock's item, and repairs it.
-func (d *drill) repair(lock string, last time.Time) {
+// repair damages an attribute of a lock, and repairs the lock.
+func (d *drill) repair(lock, damaged string, last time.Time) {
 	done := d.status().Done.Truncate(time.Minute)
 	item := lockItem(d.Installation, lock)
-	item["fence"] = attribute.String("x")
+	item[damaged] = attribute.String("x")
 	d.Must(d.DB.Put("solotick", item))
 	d.wait()
 
@@ -97,26 +102,83 @@ func (d *drill) repair(lock string, last time.Time) {
 	d.followWhy()
 }
 
-// resetScripts returns the steps of "Reset a lock", and the path of the copy.
-func resetScripts(t *testing.T, lock, last string) (save, overwrite, file string) {
-	t.Helper()
-	file = filepath.Join(t.TempDir(), "copy.json")
-	names := placeholders{"TABLE": "solotick", "NAME": lock, "COPY": file, "LAST": last}
-	s := readSection(t, "repairs.md", "Reset a lock")
-	return s.next("get-item", names), s.next("put-item", names), file
+// resetSteps are the steps of "Reset a lock".
+type resetSteps struct {
+	save, find, overwrite string
+	file                  string // the path of the copy
 }
 
+func readResetSteps(t *testing.T, lock string) resetSteps {
+	t.Helper()
+	r := resetSteps{file: filepath.Join(t.TempDir(), "copy.json")}
+	names := placeholders{"TABLE": "solotick", "NAME": lock, "COPY": r.file, "JOB": "report"}
+
+	s := readSection(t, "repairs.md", "Reset a lock")
+	r.save = s.next("get-item", names)
+	r.find = s.next("history", names)
+	r.overwrite = s.next("put-item", names)
+	return r
+}
+
+func (r resetSteps) overwriteWith(last string) string {
+	return strings.Replace(r.overwrite, "LAST", last, 1)
+}
+
+// resetLock resets a lock that no run can acquire meanwhile.
 func (d *drill) resetLock(lock string, last time.Time) {
 	var text string
 	if !last.IsZero() {
 		text = utcText(last)
 	}
-	save, overwrite, _ := resetScripts(d.T, lock, text)
+	steps := readResetSteps(d.T, lock)
 
 	saved := lockItem(d.Installation, lock)
-	d.editTable(save)
+	d.editTable(steps.save)
 	d.wait()
-	d.editTable(overwrite, resetItem(saved, last))
+	d.editTable(steps.overwriteWith(text), resetItem(saved, last))
+}
+
+// resetBetweenTicks resets the lock of a job that keeps running. Each attempt has a tick before another step:
+// the overwrite, the search for LAST, and the copy. Only the last attempt may write.
+func (d *drill) resetBetweenTicks() {
+	for _, tickBefore := range []string{"overwrite", "find", "save"} {
+		begin := func(step string) {
+			if step == tickBefore {
+				d.Until(d.NextDue(&d.f, time.Now()).Add(time.Minute))
+			}
+		}
+		steps := readResetSteps(d.T, d.lock())
+
+		begin("save")
+		saved := lockItem(d.Installation, d.lock())
+		d.editTable(steps.save)
+
+		begin("find")
+		last := d.tickOf(d.data.lastDone())
+		d.Want(exitOK, steps.find, utcText(last))
+
+		begin("overwrite")
+		overwrite := steps.overwriteWith(utcText(last))
+		if reflect.DeepEqual(saved["rvn"], lockItem(d.Installation, d.lock())["rvn"]) {
+			d.editTable(overwrite, resetItem(saved, last))
+			return
+		}
+		d.wantFailedCondition(overwrite)
+	}
+	d.problem("no attempt has reset the lock")
+}
+
+// wantFailedCondition runs a script that DynamoDB must reject, if the drill uses the AWS CLI.
+func (d *drill) wantFailedCondition(script string) {
+	if !d.usesAWSCLI {
+		return
+	}
+
+	server := httptest.NewServer(d.DB)
+	defer server.Close()
+	if _, err := runAWSScript(d.T, server.URL, script); err == nil || !strings.Contains(err.Error(), "ConditionalCheckFailed") {
+		d.problem("got %v, want a failed condition", err)
+	}
 }
 
 // resetItem is the model of "Reset a lock".

@@ -64,7 +64,7 @@ const sampleDrills = `
 	bypass/go/frequent bypass/plain/nightly bypass/stack/paused bypass-in-outage/long/nightly bypass-in-outage/stack-long/nightly
 	to-long-after-miss/plain/nightly to-plain-in-mid-tick/long/nightly function-to-named/plain/frequent adopted-to-named/plain/paused
 	stack/stack/frequent region/plain/frequent region/long/paused template/stack/nightly
-	repair/long/paused repair-after-crash/go/nightly raise-token-after-crash/partitioned/nightly
+	reset-between-ticks/go/frequent repair-tick/go/nightly repair/long/paused repair-after-crash/go/nightly raise-token-after-crash/partitioned/nightly
 	restore/go/frequent restore/plain/nightly restore-held-lock/long/nightly restore-empty/wrap/paused
 	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly
 	run-now/stack-long/frequent remove/go/nightly`
@@ -89,11 +89,7 @@ func TestDrills(t *testing.T) {
 			if !found {
 				t.Fatal("no such drill")
 			}
-			d.play(t, func() {
-				for _, problem := range d.problems {
-					d.Error(problem)
-				}
-			})
+			d.play(t, d.reportProblems)
 		})
 	}
 }
@@ -119,7 +115,7 @@ func TestDrillRepeatsWorkWithoutDecisiveStep(t *testing.T) {
 	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)
 	for _, c := range []struct{ plan, omits string }{
-		{"restore", "--skip"}, {"rename-function", "--start-from"}, {"bypass", "--skip"}, {"bypass", "pause"},
+		{"restore", "--skip"}, {"rename-function", "--start-from"}, {"bypass", "--skip"}, {"adopt-to-catch-up", "disable"},
 	} {
 		t.Run(c.plan+" without "+c.omits, func(t *testing.T) {
 			t.Parallel()
@@ -134,12 +130,28 @@ func TestDrillRepeatsWorkWithoutDecisiveStep(t *testing.T) {
 	}
 }
 
+func TestDrillSurvivesMistypedNames(t *testing.T) {
+	slow.SkipIfShort(t)
+	slow.SkipIfRace(t)
+	for name := range strings.FieldsSeq(`
+		rename-function/go rename-function/stack-long replace-trigger/long wrap-to-start/wrap after/long
+		adopt-to-catch-up/go bypass-after-crash/long function-to-named/plain stack/stack region/go`) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := drillCases()[name+"/frequent"]
+			d.mistypes = true
+			d.play(t, d.reportProblems)
+		})
+	}
+}
+
 // A drill is an operator who changes one job.
 type drill struct {
 	drillPace
 	plan       drillPlan
 	kind       string
 	omits      string // the operator omits the steps with this word
+	mistypes   bool   // see [drill.enter]
 	usesAWSCLI bool
 
 	*simulation.Installation                          // the one that the commands address
@@ -147,6 +159,9 @@ type drill struct {
 	data                     *userData
 	f                        simulation.Function // as at the next deployment
 	inStack                  bool
+	disabled                 bool        // deployments keep the job from running
+	lockMustExist            bool        // the current step says to heed the warning about a missing lock
+	output                   string      // of the last step
 	ignoresSince             bool        // the job's handler processes only its tick
 	removed                  bool        // solotick no longer monitors the job
 	oldLock                  string      // in origin; must stay paused
@@ -190,6 +205,12 @@ func (d *drill) play(t *testing.T, report func()) {
 
 func (d *drill) problem(format string, args ...any) {
 	d.problems = append(d.problems, fmt.Sprintf(format, args...))
+}
+
+func (d *drill) reportProblems() {
+	for _, problem := range d.problems {
+		d.Error(problem)
+	}
 }
 
 func (d *drill) checkData() {
