@@ -24,6 +24,10 @@
 //   - variables.json lists environment variables. The test checks only that the source still
 //     contains their names.
 //
+// Every release keeps its tables.json. An older release keeps another file only if no later release
+// supersedes that file. A program supersedes an older program if it uses all the same names, and a
+// JSON file supersedes an older file that differs only in random IDs.
+//
 // The release's infra/cdk package must also compile against the current root module.
 //
 // Other tests build releases from the Git history. They run the handlers and unit tests in the directory
@@ -33,13 +37,14 @@
 //
 // # Record a release
 //
-// This command writes testdata/v0.2.0 from the working tree:
+// This command checks all recordings. If they pass, it writes testdata/v0.2.0 from the working tree,
+// and deletes the files that the new release supersedes:
 //
 //	go test -tags compat ./internal/repo/compat -run TestCompatibleWithReleases -record v0.2.0
 //
 // Then append the release to allReleases.
 //
-// Delete a directory when its release is no longer supported. Recordings are Go source or
+// When the oldest release is no longer supported, delete its directory. Recordings are Go source or
 // JSON, because compiled export data stays readable for only two Go releases.
 //
 // Fixing a wrong result is not a breaking change. Edit the recording manually and give the

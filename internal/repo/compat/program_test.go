@@ -27,6 +27,7 @@ func programOf(m module, file string) contract {
 				t.Error(problem)
 			}
 		},
+		supersedes: usesAllNames,
 	}
 }
 

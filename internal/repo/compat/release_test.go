@@ -7,11 +7,10 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 )
 
-var record = flag.String("record", "", "record the working tree in testdata as this `release`, instead of running the checks")
+var record = flag.String("record", "", "if the checks pass, record the working tree in testdata as this `release`, and delete the recordings that it supersedes")
 
 // A contract is one part of the public interface, recorded in one file per release.
 type contract struct {
@@ -20,18 +19,18 @@ type contract struct {
 	write func(t *testing.T) []byte
 	// check compares the current behavior with a release's recording.
 	check func(t *testing.T, file string)
-}
-
-// unrecorded lists the recordings that cannot exist, because the release had no FinishWithin or no Items.
-var unrecorded = []string{
-	"f4c8405/interrupted.json", "ee5510a/interrupted.json",
-	"f4c8405/results.json", "ee5510a/results.json", "416e3cc4/results.json",
+	// supersedes reports whether a newer recording checks everything that an older recording does.
+	// If it is nil, every release keeps its recording.
+	supersedes func(t *testing.T, newer, older []byte) bool
 }
 
 func contracts() []contract {
+	tables := jsonContract("tables.json", writeTables, readTables)
+	tables.supersedes = nil
+
 	return []contract{
 		programOf(library, "program.go"),
-		jsonContract("tables.json", writeTables, readTables),
+		tables,
 		jsonContract("interrupted.json", writeInterrupted, readInterrupted),
 		jsonContract("results.json", writeResults, readResults),
 		jsonContract("documents.json", writeDocuments, readDocuments),
@@ -63,46 +62,70 @@ func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *
 			}
 			check(t, recorded)
 		},
+		supersedes: equalExceptIDs,
 	}
+}
+
+// A recording is one release's file of a contract.
+type recording struct {
+	contract
+	release string
+	path    string
+}
+
+// recordingsIn returns the recordings of all releases in dir.
+func recordingsIn(t *testing.T, dir string, contracts []contract) []recording {
+	t.Helper()
+	releases, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var all []recording
+	for _, release := range releases {
+		for _, c := range contracts {
+			path := filepath.Join(dir, release.Name(), c.file)
+			if _, err := os.Stat(path); err == nil {
+				all = append(all, recording{contract: c, release: release.Name(), path: path})
+			}
+		}
+	}
+	return all
+}
+
+// passes checks a recording in a subtest. It reports false if the -run or -skip flag excludes that subtest.
+func passes(t *testing.T, r recording) (passed bool) {
+	t.Helper()
+	t.Run(r.release+"/"+r.file, func(t *testing.T) {
+		r.check(t, r.path)
+		passed = !t.Failed()
+	})
+	return passed
 }
 
 func TestCompatibleWithReleases(t *testing.T) {
 	if *record != "" {
-		recordRelease(t, filepath.Join("testdata", *record))
+		if err := recordRelease(t, "testdata", *record, contracts(), passes); err != nil {
+			t.Fatal(err)
+		}
 		return
 	}
-	releases, err := filepath.Glob("testdata/*")
-	if err != nil || len(releases) == 0 {
-		t.Fatalf("no recorded releases: %v", err)
-	}
-	for _, dir := range releases {
-		for _, p := range contracts() {
-			if name := filepath.Base(dir) + "/" + p.file; !slices.Contains(unrecorded, name) {
-				t.Run(name, func(t *testing.T) { p.check(t, filepath.Join(dir, p.file)) })
-			}
-		}
+
+	for _, r := range recordingsIn(t, "testdata", contracts()) {
+		passes(t, r)
 	}
 }
 
-// recordRelease records all contracts or none. It never overwrites a recorded release.
-func recordRelease(t *testing.T, dir string) {
-	t.Helper()
-	if _, err := os.Stat(dir); err == nil {
-		t.Fatalf("%s already exists: pass the name of a new release to -record", dir)
-	}
-	files := map[string][]byte{}
-	for _, p := range contracts() {
-		files[p.file] = p.write(t)
-	}
-	if t.Failed() {
-		return
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for file, text := range files {
-		if err := os.WriteFile(filepath.Join(dir, file), text, 0o644); err != nil {
-			t.Fatal(err)
+func TestNoRecordingIsMissing(t *testing.T) {
+	newest := allReleases[len(allReleases)-1]
+	for _, release := range allReleases {
+		for _, c := range contracts() {
+			if release != newest && c.supersedes != nil {
+				continue
+			}
+			if _, err := os.Stat(filepath.Join("testdata", release, c.file)); err != nil {
+				t.Error(err)
+			}
 		}
 	}
 }
