@@ -120,7 +120,14 @@ e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI 
 adoption = AUTH=true SOLOTICK_BINARY="$(CURDIR)/$(1)" ADOPTION_TOOLS='$(2)' .ci/with-deploy-tools '$(2)' .ci/with-runtimes .ci/with-ministack \
 	go -C integration test -tags adoption -count=1 -timeout 30m -parallel 4 -v $(3) $(ARGS) ./adoption
 # These tests run separately, because they are slow and each needs an empty emulated account.
-SKIP_LIFECYCLE := -skip 'TestCanary|TestUpgrade|TestMigration|TestAlertRouting|TestSecurity|TestManual'
+SKIP_LIFECYCLE := -skip 'TestCanary|TestUpgrade|TestMigration|TestAlertRouting|TestSecuritySettings|TestSecurityExample|TestManual'
+define lifecycle
+$(call adoption,$(1),sam cdk serverless terraform,-run TestUpgrade)
+$(call adoption,$(1),sam,-run TestMigration)
+$(call adoption,$(1),sam,-run TestAlertRouting)
+$(call adoption,$(1),terraform,-run TestSecurityExample)
+$(call adoption,$(1),shell java-sdk,-run TestManual)
+endef
 
 .PHONY: e2e-adoption
 e2e-adoption: ## install on the emulator, then adopt a function with SAM and the CDK
@@ -137,14 +144,15 @@ e2e-security: ## install on the emulator, then add, change and remove a KMS key 
 	@go build -o dist/solotick ./cmd/solotick
 	$(call adoption,dist/solotick,sam,-run TestSecuritySettings)
 
+.PHONY: e2e-lifecycle
+e2e-lifecycle: ## test an upgrade, a migration, alert routing, the OpenTofu example and the manual's samples on the emulator (needs micromamba and Maven)
+	@go build -o dist/solotick ./cmd/solotick
+	$(call lifecycle,dist/solotick)
+
 .PHONY: e2e-adoption-all
-e2e-adoption-all: snapshot ## the same with a release binary, plus Serverless, OpenTofu, upgrade, migration, alert routing and the manual's samples (needs micromamba and Maven)
+e2e-adoption-all: snapshot ## run e2e-adoption and e2e-lifecycle with a release binary, and also adopt with Serverless and OpenTofu (needs micromamba and Maven)
 	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform,$(SKIP_LIFECYCLE))
-	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform,-run TestUpgrade)
-	$(call adoption,dist/solotick-snapshot,sam,-run TestMigration)
-	$(call adoption,dist/solotick-snapshot,sam,-run TestAlertRouting)
-	$(call adoption,dist/solotick-snapshot,terraform,-run TestSecurityExample)
-	$(call adoption,dist/solotick-snapshot,shell java-sdk,-run TestManual)
+	$(call lifecycle,dist/solotick-snapshot)
 
 .PHONY: test-quickstart
 test-quickstart: ## run the README's commands in a fresh clone, including make demo and make test; needs Node

@@ -63,7 +63,7 @@ jobs:
       matrix:
         group: [lint, test, race, integration, deploy]
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 60 }}
     # .ci/run needs Debian, Rust and root. SYS_ADMIN lets it create a network namespace,
     # and SYS_PTRACE lets it attach a debugger.
     container:
@@ -95,13 +95,12 @@ jobs:
           git config --system --add safe.directory '*'
           apt-get update
           apt-get install --yes --no-install-recommends cmake default-jdk-headless maven procps python3-dev python3-pip python3-venv
-      - name: Install the tools of the weekly drills
-        if: github.event_name == 'schedule' && matrix.group == 'deploy'
-        run: |
-          apt-get install --yes --no-install-recommends jq
-          python3 -m venv /opt/aws
-          /opt/aws/bin/pip install awscli
-          ln -s /opt/aws/bin/aws /usr/local/bin/aws
+      # The weekly deployments install OpenTofu and the AWS CLI from conda-forge.
+      - if: github.event_name == 'schedule' && matrix.group == 'deploy'
+        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          micromamba-version: 2.8.1-0
+          init-shell: none
       # Go fetches the root module from this checkout, and finds only commits on a branch or tag.
       # The checkout of a pull request has neither.
       - run: git branch --force ci-checkout HEAD

@@ -16,10 +16,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 )
 
-// lastRelease is the newest release that users have deployed. TestUpgrade needs the Git history.
-const lastRelease = "416e3cc4"
+// oldRelease is a release whose observer does not continue Go jobs. TestUpgrade needs the Git history.
+const oldRelease = "416e3cc4"
 
-// TestUpgrade installs the last release with that release's CLI. It deploys adopted functions and
+// TestUpgrade installs an old release with that release's CLI. It deploys adopted functions and
 // Go functions that use the current library, operates them with the current CLI, and then upgrades.
 func TestUpgrade(t *testing.T) {
 	a := newAccount(t)
@@ -75,13 +75,13 @@ func TestUpgrade(t *testing.T) {
 	})
 }
 
-// withReleasedCLI returns the account with the last release's CLI, which builds that release's
+// withReleasedCLI returns the account with the old release's CLI, which builds that release's
 // layer and observer.
 func (a account) withReleasedCLI() account {
 	a.Helper()
 	source := a.TempDir()
 	a.cli = filepath.Join(source, "solotick")
-	a.exec("../..", "git", "archive", "-o", filepath.Join(source, "release.tar"), lastRelease)
+	a.exec("../..", "git", "archive", "-o", filepath.Join(source, "release.tar"), oldRelease)
 	a.exec(source, "tar", "-xf", "release.tar")
 	a.exec(source, "go", "build", "-o", a.cli, "./cmd/solotick")
 	return a
