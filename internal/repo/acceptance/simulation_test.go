@@ -7,6 +7,9 @@ import (
 
 	"github.com/solotick/solotick/internal/cli"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // simulate runs a test on a simulated installation whose triggers and checks fire by themselves.
@@ -85,6 +88,23 @@ func TestHarnessRecognizesUsageErrors(t *testing.T) {
 			if out := s.Want(exitCannotRun, line); out.IsUsageError() != want {
 				s.Errorf("%q: IsUsageError is %t for: %s", line, !want, out)
 			}
+		}
+	})
+}
+
+func TestSimulatedStackJobGetsRequestID(t *testing.T) {
+	simulation.Run(t, simulation.Options{Stack: true, Manual: true}, func(s *simulation.Installation) {
+		f := s.DeployJob(manifest.Job{Spec: job.Spec{Name: "report", Schedule: "cron(0 * * * ? *)"}})
+		seen := make(chan string, 1)
+		f.Work = func(_ context.Context, run *singleton.Run) error {
+			seen <- run.RequestID
+			return nil
+		}
+
+		want := s.Send(f.Name, []byte(`{"tick": "2000-01-01T00:00:00Z"}`), 0)
+
+		if got := <-seen; got != want {
+			s.Errorf("got the request ID %q, want %q", got, want)
 		}
 	})
 }

@@ -162,7 +162,7 @@ func (s *Installation) invoke(target, requestID string, payload []byte) Invocati
 	behavior := *f
 	s.mu.Unlock()
 	if j, inStack := s.stackJob(target); inStack {
-		return s.invokeJob(j, behavior, payload)
+		return s.invokeJob(j, behavior, requestID, payload)
 	}
 	if behavior.Crashes {
 		return Invocation{Err: errors.New("Runtime.ImportModuleError: no module named requests")}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aws/aws-lambda-go/lambdacontext"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events"
@@ -51,7 +52,7 @@ func (s *Installation) Processes() []*Process {
 }
 
 // invokeJob runs a stack's job in a new process, and waits for its result or its timeout.
-func (s *Installation) invokeJob(j manifest.Job, f Function, payload []byte) Invocation {
+func (s *Installation) invokeJob(j manifest.Job, f Function, requestID string, payload []byte) Invocation {
 	p := &Process{s: s, Job: j.Spec.Name, Arrived: time.Now()}
 	p.Tick, _ = events.Decode(payload, p.Arrived) // the run reports an invalid event
 	s.mu.Lock()
@@ -63,6 +64,8 @@ func (s *Installation) invokeJob(j manifest.Job, f Function, payload []byte) Inv
 	s.workers.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithValue(s.ctx, processKey{}, p), timeout)
 		defer cancel()
+		ctx = lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{AwsRequestID: requestID})
+
 		var out Invocation
 		out.Result, out.Err = p.run(ctx, j.Spec, f, payload)
 		if out.Err == nil {
