@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/trial"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/internal/trial"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 

@@ -3,13 +3,13 @@ package cli
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/mattn/go-shellwords"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
@@ -19,15 +19,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-var shellWord = regexp.MustCompile(`'[^']*'|\S+`)
-
 // printedCommands returns the arguments of each solotick command in the last output.
 func (w *world) printedCommands() (all [][]string) {
 	for line := range strings.Lines(w.out) {
 		if args, is := strings.CutPrefix(line, "  solotick "); is {
-			words := shellWord.FindAllString(args, -1)
-			for i, word := range words {
-				words[i] = strings.Trim(word, "'")
+			words, err := shellwords.Parse(args)
+			if err != nil {
+				w.Fatalf("%s: %v", line, err)
 			}
 			all = append(all, words)
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit/internal/trial"
+	"github.com/solotick/solotick/internal/repo/trial"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"

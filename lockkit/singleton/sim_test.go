@@ -12,7 +12,7 @@ import (
 
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit/internal/trial"
+	"github.com/solotick/solotick/internal/repo/trial"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -8,6 +8,10 @@ import (
 	"github.com/aws/smithy-go"
 )
 
+// NotEmulated is the error code that solotick's local server returns for an AWS service that it
+// does not emulate.
+const NotEmulated = "NotPlayedHere"
+
 // Code returns the error code of the AWS response in err. It returns "" for any other error, such as
 // a network failure, and for nil.
 func Code(err error) string {

@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/toolkit/local"
+	"github.com/solotick/solotick/internal/toolkit/filelock"
 	"github.com/solotick/solotick/internal/version"
 )
 
@@ -165,7 +165,7 @@ func (l *loader) lockDir(name, root string) error {
 		if err != nil {
 			return fmt.Errorf(cacheDirError, err)
 		}
-		free, err := local.TryLock(lock)
+		free, err := filelock.TryLock(lock)
 		if free {
 			l.dir = dir
 			l.lock = lock

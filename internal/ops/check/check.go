@@ -21,7 +21,6 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/internal/base/awserr"
-	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
 // Check verifies one property of a deployment.
@@ -134,7 +133,7 @@ func isDenied(err error) bool {
 }
 
 // isPlayground reports whether `solotick up` rejected an operation that it does not emulate.
-func isPlayground(err error) bool { return awserr.HasCode(err, local.NotEmulated) }
+func isPlayground(err error) bool { return awserr.HasCode(err, awserr.NotEmulated) }
 
 // isMissing reports whether err means that a resource does not exist.
 func isMissing(err error) bool {

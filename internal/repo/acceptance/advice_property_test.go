@@ -120,7 +120,7 @@ type adviceStep struct{ Text, Command string }
 // has reports whether the step is a solotick command with one of the words.
 func (s adviceStep) has(words ...string) bool {
 	isOurs := strings.HasPrefix(s.Command, "solotick ")
-	return isOurs && slices.ContainsFunc(simulation.Words(s.Command), func(word string) bool { return slices.Contains(words, word) })
+	return isOurs && slices.ContainsFunc(strings.Fields(s.Command), func(word string) bool { return slices.Contains(words, word) })
 }
 
 // isRemedy reports whether the step's command does a job's work or lets it proceed.
@@ -295,7 +295,7 @@ func (o *onCall) skipsHandled(step adviceStep, alerted time.Time) bool {
 	if slices.Contains(o.remedies, step.Command) {
 		return true
 	}
-	words := simulation.Words(step.Command)
+	words := o.Words(step.Command)
 	tick, err := time.Parse(time.RFC3339, words[slices.Index(words, "--tick")+1])
 	o.Must(err)
 	due := tick.Truncate(time.Minute) // the observer restarts a rule's tick at its due time
@@ -350,7 +350,7 @@ func (i *incident) isDone(d simulation.Due) bool {
 
 // duesOf returns the due times that a run command names.
 func (o *onCall) duesOf(step adviceStep) []simulation.Due {
-	words := simulation.Words(o.filled(step))
+	words := o.Words(o.filled(step))
 	flag := func(names ...string) time.Time {
 		i := slices.IndexFunc(words, func(word string) bool { return slices.Contains(names, word) })
 		at, _ := time.Parse(time.RFC3339, words[i+1]) // zero without the flag

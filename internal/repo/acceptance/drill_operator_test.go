@@ -77,7 +77,7 @@ func (d *drill) status() status.Status { return d.readStatus("solotick status " 
 func (d *drill) readStatus(step string) status.Status {
 	command, _, _ := strings.Cut(step, " >")
 	var out struct{ Jobs []status.Status }
-	d.JSON(&out, simulation.Words(command)[1:]...)
+	d.JSON(&out, d.Words(command)[1:]...)
 	if len(out.Jobs) != 1 {
 		d.Fatalf("%s shows %d jobs, want 1", command, len(out.Jobs))
 	}

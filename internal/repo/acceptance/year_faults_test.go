@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/alert"
@@ -294,7 +295,7 @@ func (y *year) applyRemedy(j *yearJob, remedy adviceStep) {
 
 // remedyPeriod returns the first and last due time that a command runs, or zero times if it names no tick.
 func remedyPeriod(command string) (from, to time.Time) {
-	words := simulation.Words(command)
+	words := strings.Fields(command)
 	for i, word := range words {
 		switch word {
 		case "--from":

@@ -17,7 +17,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
-	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/internal/base/memclient"
@@ -39,14 +38,6 @@ func (a *Account) Config() aws.Config {
 			}
 		}},
 	}
-}
-
-// Bus returns a client for a separate account, whose named bus passes each event to rule.
-func Bus(name string, rule func(event []byte)) *eventbridge.Client {
-	a := New()
-	a.Cloud.Rule = rule
-	a.Cloud.Manifest = func() manifest.Manifest { return manifest.Manifest{Bus: name} }
-	return eventbridge.New(eventbridge.Options{Region: "us-east-1", BaseEndpoint: aws.String("http://127.0.0.1"), HTTPClient: a})
 }
 
 // Fail makes an operation of any service fail with an error code. An empty code allows the

@@ -105,7 +105,7 @@ var rules = []rule{
 	{from: inLambda, deny: "./internal/toolkit/... ./internal/ops/... ./internal/dev/... github.com/spf13/..."},
 	{from: "./internal/toolkit/... ./internal/ops/...", deny: "./internal/dev/..."},
 	{from: "./internal/toolkit/... ./internal/dev/...", deny: "./internal/ops/..."},
-	{from: "./... -./internal/repo/... -./lockkit/internal/trial", deny: "./internal/repo/..."},
+	{from: "./... -./internal/repo/...", deny: "./internal/repo/..."},
 	{from: "./... -./internal/cli -./internal/repo/... -./cmd/solotick", deny: "./internal/cli"},
 	{from: "./internal/base/...", deny: "./... -./internal/base/..."},
 	{from: leaves + "./lockkit/... ./events/... -./lockkit/singleton/singletontest", deny: "./internal/deployed/..."},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/mattn/go-shellwords"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/installation"
@@ -88,16 +89,19 @@ func (s *Installation) runCommand(args []string) Output {
 // Shell runs a command line as solotick prints it. The first word, "solotick", is optional.
 func (s *Installation) Shell(line string) Output {
 	s.Helper()
-	return s.Solotick(arguments(line)...)
+	return s.Solotick(s.arguments(line)...)
 }
 
-func arguments(line string) []string { return Words(strings.TrimPrefix(line, "solotick ")) }
+func (s *Installation) arguments(line string) []string {
+	s.Helper()
+	return s.Words(strings.TrimPrefix(line, "solotick "))
+}
 
 // Want is like [Installation.Shell], and fails the test unless the command has the exit code and prints
 // each of the texts.
 func (s *Installation) Want(code int, line string, texts ...string) Output {
 	s.Helper()
-	out := s.runCommand(arguments(line))
+	out := s.runCommand(s.arguments(line))
 	if out.Code != code {
 		s.Errorf("%s: exit code %d, want %d:\n%s", line, out.Code, code, out)
 	}
@@ -119,32 +123,14 @@ func (s *Installation) JSON(into any, args ...string) Output {
 	return out
 }
 
-// Words splits a command line as a shell does. It supports quotes and backslashes, but expands nothing.
-func Words(line string) (words []string) {
-	var word strings.Builder
-	var quote rune
-	var inWord, escaped bool
-	for _, r := range line + " " {
-		switch {
-		case escaped:
-			word.WriteRune(r)
-			escaped = false
-		case r == '\\' && quote != '\'':
-			escaped, inWord = true, true
-		case r == quote:
-			quote = 0
-		case quote != 0:
-			word.WriteRune(r)
-		case r == '\'' || r == '"':
-			quote, inWord = r, true
-		case r != ' ':
-			word.WriteRune(r)
-			inWord = true
-		case inWord:
-			words = append(words, word.String())
-			word.Reset()
-			inWord = false
-		}
+// Words splits a command line as a shell does, but expands nothing. It fails the test if the line has
+// an unclosed quote or an unquoted operator, such as ">".
+func (s *Installation) Words(line string) []string {
+	s.Helper()
+	parser := shellwords.NewParser()
+	words, err := parser.Parse(line)
+	if err != nil || parser.Position >= 0 {
+		s.Errorf("invalid command line %q: must close its quotes and quote its operators", line)
 	}
 	return words
 }

@@ -23,7 +23,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/smithy-go/encoding/cbor"
 
-	"github.com/solotick/solotick/internal/toolkit/local"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -191,7 +191,7 @@ var variables = map[string]string{
 
 // reject responds to a request for an unsupported service, using the client's protocol.
 func reject(w http.ResponseWriter, r *http.Request, what string) {
-	const code, protocol, binary = local.NotEmulated, "Smithy-Protocol", "rpc-v2-cbor"
+	const code, protocol, binary = awserr.NotEmulated, "Smithy-Protocol", "rpc-v2-cbor"
 	service := signatureOf(r).service
 	message := fmt.Sprintf("solotick does not emulate %s: set an endpoint for it, for example --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
 		what, cmp.Or(variables[service], strings.ToUpper(service), "SERVICE"))

@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/solotick/solotick/internal/toolkit/local"
+	"github.com/solotick/solotick/internal/toolkit/filelock"
 )
 
 // Running returns the address of the `solotick up` that is using the state directory, or "" if
@@ -16,7 +16,7 @@ func Running(dir string) string {
 		return ""
 	}
 	defer lock.Close()
-	if free, err := local.TryLock(lock); free || err != nil {
+	if free, err := filelock.TryLock(lock); free || err != nil {
 		return ""
 	}
 	address, err := io.ReadAll(lock)

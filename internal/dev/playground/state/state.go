@@ -33,8 +33,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/toolkit/filelock"
 	"github.com/solotick/solotick/internal/toolkit/group"
-	"github.com/solotick/solotick/internal/toolkit/local"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
@@ -118,7 +118,7 @@ func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 		}
 	}()
 
-	free, err := local.TryLock(lock)
+	free, err := filelock.TryLock(lock)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}

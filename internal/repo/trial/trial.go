@@ -1,5 +1,4 @@
-// Package trial provides helpers for the tests of lockkit and singleton. Production code does
-// not import it.
+// Package trial provides helpers for the tests of lockkit and singleton.
 package trial
 
 import (

@@ -1,0 +1,2 @@
+// Package filelock locks files between local processes.
+package filelock
