@@ -177,13 +177,13 @@ var (
 
 var variable = regexp.MustCompile(`"((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]*[A-Z])["=]`)
 
-// The reference must list exactly the variables that the functions, the clients and the CLI use.
+// The manual must list exactly the variables that the functions, the clients and the CLI use.
 func TestEnvironmentVariablesAreDocumented(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
-	text, err := os.ReadFile(filepath.Join(root, "docs", "configuration.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	_, internal, _ := strings.Cut(readAll(t, "docs/maintaining.md"), "\n## Internal variables\n")
+	internal, _, _ = strings.Cut(internal, "\n## ")
+	text := readAll(t, "docs/configuration.md") + internal
+
 	read := map[string]bool{}
 	for _, dir := range []string{"functions", "cmd", "solotick.go", "internal/base", "internal/cli", "internal/deployed", "internal/ops", "internal/overdue", "internal/describe", "clients/python/solotick"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
@@ -202,15 +202,15 @@ func TestEnvironmentVariablesAreDocumented(t *testing.T) {
 		}
 	}
 	documented := map[string]bool{}
-	for _, name := range regexp.MustCompile("`((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]+)`").FindAllStringSubmatch(string(text), -1) {
+	for _, name := range regexp.MustCompile("`((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]+)`").FindAllStringSubmatch(text, -1) {
 		documented[name[1]] = true
 		if !read[name[1]] {
-			t.Errorf("docs/configuration.md lists %s, which the code does not use", name[1])
+			t.Errorf("docs/configuration.md or docs/maintaining.md lists %s, which the code does not use", name[1])
 		}
 	}
 	for name := range read {
 		if !documented[name] {
-			t.Errorf("docs/configuration.md does not list %s", name)
+			t.Errorf("list %s in docs/configuration.md or, if users never set or read it, under Internal variables in docs/maintaining.md", name)
 		}
 	}
 }
