@@ -40,7 +40,7 @@
 // This command checks all recordings. If they pass, it writes testdata/v0.2.0 from the working tree,
 // and deletes the files that the new release supersedes:
 //
-//	go test -tags compat ./internal/repo/compat -run TestCompatibleWithReleases -record v0.2.0
+//	go test -tags compat -timeout 40m ./internal/repo/compat -run TestCompatibleWithReleases -record v0.2.0
 //
 // Then append the release to allReleases.
 //
