@@ -24,6 +24,10 @@ type DeploymentProps struct {
 
 	// Hosting applies to the observer and to each job whose own Hosting is the zero value. Its
 	// EncryptionKey and Removable also apply to the lock table, and its Tags to all other resources.
+	//
+	// A job that sets any field of its Hosting, such as Tags, inherits no other field. To change one
+	// setting, give the job a copy of this Hosting with a separate Tags map. Synthesis prints the
+	// settings that a job drops. If that is intended, acknowledge the info "solotick:JOB:hosting".
 	Hosting
 }
 
@@ -74,6 +78,7 @@ func newDeployment(stack awscdk.Stack, p *DeploymentProps, observerCode string) 
 			return nil, err
 		}
 		d.Jobs[j.Spec.Name] = jobs[i]
+		jobs[i].reportDropped(droppedSettings(p.Hosting, j.Hosting))
 	}
 
 	d.Observer, err = NewObserver(stack, "Observer", &ObserverProps{Code: observerCode, Jobs: jobs, Locks: d.Locks, Bus: d.Bus, Hosting: p.Hosting})

@@ -83,6 +83,7 @@ func TestDeploymentAppliesOptions(t *testing.T) {
 	w, p := emptyWorld(t)
 	p.Topic = awssns.Topic_FromTopicArn(w.stack, jsii.String("OnCall"), jsii.String("arn:aws:sns:eu-central-1:123456789012:on-call"))
 	p.JobAlarms, p.Hosting = true, cdk.Hosting{Removable: true, Tags: map[string]string{"team": "night"}}
+	p.Jobs[1].Hosting = p.Hosting
 	p.Jobs[1].Tags = map[string]string{"team": "billing"}
 	w.deployment(p)
 	if topics, alarms := len(w.resources("AWS::SNS::Topic")), len(w.resources("AWS::CloudWatch::Alarm")); topics != 0 || alarms < 12 {

@@ -72,6 +72,24 @@
 //   - To use an event bus in another account, import the bus by ARN, and allow your account in the
 //     bus's policy. The bus must be in your Region.
 //
+// # cdk-nag
+//
+// cdk-nag's AWS Solutions and Serverless packs report these findings for [NewDeployment]. The
+// constructs suppress none of them, so review each reason and add your own suppression.
+//
+//   - AwsSolutions-SQS3 and Serverless-SQSRedrivePolicy, on the queues Failed and Undelivered: each
+//     is itself a dead-letter queue.
+//   - AwsSolutions-SNS3, on the topic Alarms: the topic keeps SNS's default policy, on which other
+//     publishers may depend. To require TLS, pass a Topic with EnforceSSL.
+//   - AwsSolutions-IAM5, on the observer's role: lambda:ListTags reads the tag for alert routing. It
+//     covers all functions, because a list of the jobs could form a cycle or exceed IAM's size limit.
+//   - AwsSolutions-IAM5, with Vpc or Tracing: Lambda's network interfaces and X-Ray need the resource "*".
+//   - AwsSolutions-IAM5, with EncryptionKey: the CDK grants kms:GenerateDataKey* and kms:ReEncrypt*,
+//     on that key only.
+//   - Serverless-LambdaDLQ, on each function: failed events go to an on-failure destination, which
+//     also records the error.
+//   - Serverless-LambdaTracing, on each function: tracing costs extra. Set Tracing to enable it.
+//
 // # Dashboard metrics
 //
 // With per-job alarms, the dashboard has 16 metrics per job, or 17 per long job. CloudWatch's free

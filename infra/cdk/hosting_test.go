@@ -24,8 +24,12 @@ import (
 func newHostedWorld(t *testing.T) (*world, cdk.Hosting) {
 	t.Helper()
 	w := newWorld(t)
+	return w, w.fullHosting()
+}
+
+func (w *world) fullHosting() cdk.Hosting {
 	vpc := awsec2.NewVpc(w.stack, jsii.String("Vpc"), &awsec2.VpcProps{MaxAzs: jsii.Number(2), NatGateways: jsii.Number(0)})
-	return w, cdk.Hosting{
+	return cdk.Hosting{
 		Architecture: awslambda.Architecture_X86_64(), Tracing: true, LogRetention: awslogs.RetentionDays_ONE_YEAR,
 		EncryptionKey: awskms.NewKey(w.stack, jsii.String("Key"), nil),
 		Vpc:           vpc, VpcSubnets: &awsec2.SubnetSelection{SubnetType: awsec2.SubnetType_PRIVATE_ISOLATED},

@@ -77,6 +77,7 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 	for i, p := range parameters {
 		awsssm.NewStringParameter(parts, jsii.String(fmt.Sprint("Part", i+1)), &awsssm.StringParameterProps{
 			ParameterName: jsii.String(p.Name),
+			SimpleName:    jsii.Bool(false), // the CDK cannot tell that the name is a path if the stack's name is a token
 			Description:   jsii.String("job manifest for the solotick CLI"),
 			StringValue:   jsii.String(p.Value),
 			Tier:          awsssm.ParameterTier_INTELLIGENT_TIERING, // free up to 4 KB

@@ -58,7 +58,8 @@ type SingletonJobProps struct {
 	// still the due time.
 	FlexibleWindow time.Duration
 
-	// Hosting applies to all resources that the construct creates.
+	// Hosting applies to all resources that the construct creates. In a deployment, setting any
+	// of its fields, such as Tags, replaces the whole [DeploymentProps.Hosting].
 	Hosting
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // Block returns the code block that follows the comment <!-- LABEL --> in a Markdown file,
-// without its last newline. Labels have the forms "commands: NAME", "file: PATH" and
-// "output: NAME". Block fails the test if the file has no such block.
+// without its last newline. Labels have the forms "commands: NAME", "file: PATH",
+// "edit: NAME" and "output: NAME". Block fails the test if the file has no such block.
 func Block(tb testing.TB, file, label string) string {
 	tb.Helper()
 	text, err := os.ReadFile(file)
