@@ -55,13 +55,17 @@ def check_each(prefix, **options):
 
 
 def check_without_zone_data():
+    """Must run first, because Python caches the zones that it has loaded."""
     sys.modules["tzdata"] = None
     zoneinfo.reset_tzpath([])
-    zoneinfo.ZoneInfo.clear_cache()
     assert "bundle the tzdata package" in error_of(days.ended, FakeRun(tick=tick))
     assert len(Calendar(unit="hour", time_zone="UTC", first="2026-06-04T00").ended(FakeRun(tick=tick))) == 2
 
+    del sys.modules["tzdata"]
+    zoneinfo.reset_tzpath()
 
+
+check_without_zone_data()
 check_cases(sys.argv[1])
 check_each("")
 check_each("final/", partitions=4, final=True)
@@ -69,5 +73,4 @@ assert "use ended" in error_of(days.each, FakeRun(tick=tick, partitions=4), sys.
 assert "invalid first day None" in error_of(Calendar(unit="day", time_zone="UTC", first=None).ended, FakeRun(tick=tick))
 assert "to a later one" in error_of(Calendar(unit="day", time_zone="Asia/Tokyo", first="0001-01-01").ended, FakeRun(tick=tick))
 assert "must have a tzinfo" in error_of(days.ended, FakeRun(tick=datetime(2026, 6, 4)))
-check_without_zone_data()
 print("passed")
