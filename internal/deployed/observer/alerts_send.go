@@ -21,8 +21,9 @@ const (
 	turnInterval = alert.Cooldown + 300*time.Millisecond
 	// turnBudget limits how long a turn starts messages that can wait, so that slow requests do not block a page.
 	turnBudget = time.Second
-	// finishReserve is the part of an invocation's time in which [Messages.finish] starts no turn.
-	finishReserve = 10 * time.Second
+	// minReserve and maxReserve limit the last part of an invocation, in which [Messages.finish] starts no turn.
+	minReserve = 2 * turnBudget
+	maxReserve = 10 * time.Second
 )
 
 // outbox holds the records that a report has yet to publish or store. It exists only in memory: a job's stored record
@@ -32,26 +33,36 @@ type outbox struct {
 	publish, storeOnly []alert.Record
 }
 
-func (b *outbox) empty() bool { return len(b.publish)+len(b.storeOnly) == 0 }
+func (b *outbox) size() int { return len(b.publish) + len(b.storeOnly) }
+
+func (b *outbox) empty() bool { return b.size() == 0 }
 
 func (b *outbox) urgent() bool {
 	return slices.ContainsFunc(b.publish, func(r alert.Record) bool { return !r.CanWait() })
 }
 
-// finish sends the rest of a check's messages, in as many turns as they need. It stops at the first error. Near the
-// end of the invocation, it stops without an error.
+// finish sends the rest of a check's messages, in as many turns as they need. It continues after a failed message,
+// which could otherwise block the same messages in every check. Near the end of the invocation, it leaves the rest
+// to the next check, which is not an error.
 func (m Messages) finish(ctx context.Context, o *Observer, c *check) error {
+	// The reserve shrinks because every check can be short of time, such as in a VPC without some endpoints.
+	deadline, hasDeadline := ctx.Deadline()
+	reserve := min(max(time.Until(deadline)/2, minReserve), maxReserve)
+
+	var failures []error
 	for _, box := range slices.Backward(c.outboxes) { // a second report has only pages
 		for !box.empty() {
-			if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < finishReserve {
+			if hasDeadline && time.Until(deadline) < reserve {
 				o.Logger.LogAttrs(ctx, slog.LevelWarn, "alerts left for the next check", slog.Int("jobs", len(box.publish)))
 				break
 			}
 
+			before := box.size()
 			gotTurn, err := m.takeTurn(ctx, o, box, turnBudget)
+			failures = append(failures, err)
 			switch {
-			case err != nil:
-				return err
+			case err != nil && box.size() == before: // the table is unavailable, or the check was canceled
+				return errors.Join(failures...)
 			case box.empty():
 			case !gotTurn && box.urgent():
 				wait.For(ctx, urgentRetry) // the next turn reports a cancellation
@@ -60,7 +71,7 @@ func (m Messages) finish(ctx context.Context, o *Observer, c *check) error {
 			}
 		}
 	}
-	return nil
+	return errors.Join(failures...)
 }
 
 // takeTurn sends an outbox's first messages and stores its other records, unless the writer's turn is taken. It

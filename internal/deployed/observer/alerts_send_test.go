@@ -3,6 +3,7 @@ package observer_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -255,7 +257,7 @@ func TestConcurrentChecksShareMessageRate(t *testing.T) {
 func TestCheckLeavesMessagesForNextCheckBeforeItsTimeout(t *testing.T) {
 	t.Parallel()
 	afterMaintenance(t, 25, func(m *maintenance) {
-		m.limitChecks(14 * second)
+		m.limitChecks(8 * second) // as after timeouts of services that a VPC cannot reach
 		m.TakeObserverLog()
 		m.Must(m.Check())
 		if sent := len(m.commands()); sent == 0 || sent == len(m.jobs) {
@@ -282,7 +284,7 @@ func TestLongJobKeepsCommandsThatWereLeftForNextCheck(t *testing.T) {
 	afterMaintenance(t, 25, func(m *maintenance) {
 		long := m.jobs[len(m.jobs)-1]
 		m.Until(night.Add(4*hour - minute))
-		m.limitChecks(12 * second)
+		m.limitChecks(6 * second)
 		m.Must(m.Check())
 		if m.commands()[long.Name] > 0 {
 			m.Fatal("the first check has sent the long job's commands")
@@ -337,6 +339,36 @@ func TestFailedPacedMessageFailsCheck(t *testing.T) {
 		}
 
 		m.Account.Fail("Publish", "")
+		m.wantCommandsOnce()
+	})
+}
+
+type publisherFunc func(context.Context, []alert.Record) error
+
+func (f publisherFunc) Publish(ctx context.Context, batch []alert.Record) error { return f(ctx, batch) }
+
+func TestRejectedMessagesDoNotBlockOthers(t *testing.T) {
+	t.Parallel()
+	afterMaintenance(t, 12, func(m *maintenance) {
+		rejected := errors.New("rejected")
+		working := m.Observer.Alerts.(observer.Messages)
+		failing := working
+		failing.Publisher = publisherFunc(func(ctx context.Context, batch []alert.Record) error {
+			if batch[0].Name() < m.jobs[alert.MessagesPerTurn].Name { // the whole first turn
+				return rejected
+			}
+			return working.Publisher.Publish(ctx, batch)
+		})
+
+		m.Observer.Alerts = failing
+		if err := m.Check(); !errors.Is(err, rejected) {
+			m.Errorf("got the error %v, want %v", err, rejected)
+		}
+		if got, want := len(m.commands()), len(m.jobs)-alert.MessagesPerTurn; got != want {
+			m.Errorf("got the commands of %d jobs, want %d", got, want)
+		}
+
+		m.Observer.Alerts = working
 		m.wantCommandsOnce()
 	})
 }
