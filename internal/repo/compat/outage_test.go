@@ -64,4 +64,56 @@ func TestOutageReportSurvivesReleasedObserver(t *testing.T) {
 		})
 	}
 }
+
+func TestReleasedObserverSendsMessagesThatWereLeft(t *testing.T) {
+	if release == "36a2b87e" {
+		return // that observer has no commands for an outage
+	}
+
+	simulation.Run(t, simulation.Options{Manual: true}, func(s *simulation.Installation) {
+		names := strings.Fields("a b c d e f g h")
+		each := func(at int, do func(name string)) {
+			s.Until(minute(at))
+			for _, name := range names {
+				do(name)
+			}
+		}
+
+		each(-5, func(name string) { s.Deploy(&simulation.Function{Name: name, Schedule: simulation.Hourly}) })
+		s.Must(s.Check())
+		each(0, func(name string) { s.Fire(name, minute(0)) })
+		each(10, s.Disable)
+		s.Must(s.Check())
+		s.TakeMessages()
+
+		each(200, s.Enable)
+		ctx, cancel := context.WithTimeout(s.Context(), 3*time.Second) // enough for one turn
+		defer cancel()
+		s.Must(s.Observer.Handle(ctx, []byte("{\"overdue\":[]}")))
+		if sent := len(s.Messages()); sent != alert.MessagesPerTurn {
+			s.Errorf("the first check sent %d messages, want %d", sent, alert.MessagesPerTurn)
+		}
+
+		s.OtherObserver = released(s)
+		for _, at := range []int{210, 220} {
+			s.Until(minute(at))
+			s.Must(s.Check())
+		}
+
+		for _, name := range names {
+			reports := 0
+			for _, m := range s.Messages() {
+				if strings.Contains(m.Text, " run "+name+" ") {
+					reports++
+				}
+			}
+			if reports != 1 {
+				s.Errorf("%s got its commands %d times, want 1", name, reports)
+			}
+		}
+		if open := s.OpenIncidents(); len(open) > 0 {
+			s.Errorf("open incidents: %v", open)
+		}
+	})
+}
 `
