@@ -20,6 +20,11 @@ var moveDrills = []drillPlan{
 	{name: "replace-trigger", kinds: adoptedKinds, keepsPause: true, steps: func(d *drill) {
 		d.rename(func() { d.f.Scheduler = !d.f.Scheduler })
 	}},
+	{name: "replace-trigger-without-steps", kinds: "go", steps: func(d *drill) {
+		old := d.f
+		d.f.Scheduler = !d.f.Scheduler
+		d.replace(old)
+	}},
 	{name: "alias-and-back", kinds: adoptedKinds, steps: func(d *drill) {
 		d.rename(func() { d.f.Alias = "live" })
 		d.passTick()
