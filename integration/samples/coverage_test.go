@@ -33,8 +33,8 @@ var withoutSequence = []string{
 	"functions/cache-refresh/refresh.go",
 
 	// These are excerpts of daily.py and daily.mjs, which run the sequence.
-	"docs/recipes.md#in-python-and-node.js",
-	"docs/recipes.md#in-python-and-node.js",
+	"docs/recipes.md#in-python-and-nodejs",
+	"docs/recipes.md#in-python-and-nodejs",
 }
 
 var (
@@ -95,7 +95,7 @@ func handlerSections(page, text string) (sections []string) {
 	section := page
 	for _, match := range headingOrBlock.FindAllStringSubmatch(text, -1) {
 		if heading := match[1]; heading != "" && strings.HasPrefix(page, "docs/") {
-			section = page + "#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-")
+			section = page + "#" + strings.NewReplacer(" ", "-", ".", "").Replace(strings.ToLower(heading))
 		}
 		if handlerSignature.MatchString(match[0]) {
 			sections = append(sections, section)
