@@ -7,7 +7,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -60,7 +60,7 @@ func (r *remote) serve(t *testing.T, api http.Handler) *httptest.Server {
 		api.ServeHTTP(w, req)
 	}))
 	server.Listener = delayedListener{server.Listener}
-	server.Config.ErrorLog = log.New(io.Discard, "", 0) // a killed function can interrupt a handshake
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a killed function can interrupt a handshake
 
 	server.StartTLS()
 	t.Cleanup(server.Close)
