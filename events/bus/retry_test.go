@@ -41,6 +41,7 @@ func TestPublishRetriesWhatSDKRetries(t *testing.T) {
 
 	for first, want := range wantRequests {
 		test := func(t *testing.T) {
+			t.Helper()
 			requests := 0
 			service := smithyhttp.ClientDoFunc(func(*http.Request) (*http.Response, error) {
 				r := response{200, `{"Entries":[{"EventId":"1"}]}`}

@@ -1,4 +1,4 @@
-package singletontest_test //nolint:testableexamples // needs a *testing.T, so TestExample runs it
+package singletontest_test
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 )
 
 // This example is the body of a test. A daily job misses three ticks, and an operator then reruns one of them.
-func Example_forcedRerun() {
+func Example_forcedRerun() { //nolint:testableexamples // needs a *testing.T, so TestExample runs it
 	t := yourTest
 	spec := job.Spec{Name: "report", FinishWithin: 6 * time.Hour}
 	days := period.Calendar{Unit: period.Day, TimeZone: "UTC", First: "2030-01-01"}
