@@ -29,8 +29,9 @@ func TestColdTickGo(t *testing.T) {
 	c.add("refill", []string{build(t, "examples/go-job/refill")}, env, operations)
 	c.add("plain", []string{build(t, "internal/repo/bench/testdata/plain")}, env, operations)
 
-	costs := c.measure(scaled(75, 1))
-	job, plain := costs["refill"], costs["plain"]
+	starts := c.measure()
+	job := starts["refill"].median()
+	plain := starts["plain"].median()
 	if want, got := c.maskedRequests("refill"), c.maskedRequests("plain"); got != want {
 		t.Fatalf("update testdata/plain, which sent:\n%s\nThe job sent:\n%s", got, want)
 	}
@@ -67,11 +68,11 @@ func TestColdTickPython(t *testing.T) {
 		c.add("layer", slices.Concat(wrapper, alone), env, append([]string{"UpdateItem", "UpdateItem", "PutEvents", "PutEvents"}, app.operations...))
 		c.add("powertools", idempotent, env, append([]string{"PutItem", "UpdateItem"}, app.operations...))
 
-		costs := c.measure(scaled(15, 1))
-		layer := costs["layer"].minus(costs["alone"])
-		powertools := costs["powertools"].minus(costs["alone"])
+		starts := c.measure()
+		layer := starts["layer"].minus(starts["alone"]).median()
+		powertools := starts["powertools"].minus(starts["alone"]).median()
 
-		report(t, row{goalColdPython, app.what, "", costs["alone"].String(), control})
+		report(t, row{goalColdPython, app.what, "", starts["alone"].median().String(), control})
 		report(t, row{goalColdPython, "  added by Powertools idempotency", "", powertools.String(), control})
 		report(t, row{goalColdPython, "  added by the layer", "both < Powertools", layer.String(), check(layer.wall < powertools.wall && layer.cpu < powertools.cpu)})
 	}
@@ -80,11 +81,25 @@ func TestColdTickPython(t *testing.T) {
 // coldCost is the time in milliseconds from the start of a function's process to its response.
 type coldCost struct{ wall, cpu float64 }
 
-func (c coldCost) minus(base coldCost) coldCost {
-	return coldCost{c.wall - base.wall, c.cpu - base.cpu}
+func (c coldCost) String() string { return fmt.Sprintf("wall %.1f ms, CPU %.1f ms", c.wall, c.cpu) }
+
+// coldStarts holds a function's times in nanoseconds, one for each round.
+type coldStarts struct{ wall, cpu []float64 }
+
+// minus subtracts the times of the same round. Python's start varies between rounds by more than
+// the layer adds, so a difference of medians can even be negative.
+func (s coldStarts) minus(base coldStarts) coldStarts {
+	var added coldStarts
+	for round := range s.wall {
+		added.wall = append(added.wall, s.wall[round]-base.wall[round])
+		added.cpu = append(added.cpu, s.cpu[round]-base.cpu[round])
+	}
+	return added
 }
 
-func (c coldCost) String() string { return fmt.Sprintf("wall %.1f ms, CPU %.1f ms", c.wall, c.cpu) }
+func (s coldStarts) median() coldCost {
+	return coldCost{median(s.wall) / 1e6, median(s.cpu) / 1e6}
+}
 
 // coldTicks measures functions that start a new process for each tick.
 type coldTicks struct {
@@ -147,9 +162,10 @@ func (c *coldTicks) add(name string, command []string, env map[string]string, op
 	c.operations[name] = slices.Sorted(slices.Values(operations))
 }
 
-// measure returns each function's median cost.
-func (c *coldTicks) measure(rounds int) map[string]coldCost {
+// measure starts each function once per round, and returns the times by function.
+func (c *coldTicks) measure() map[string]coldStarts {
 	c.t.Helper()
+	rounds := scaled(75, 1)
 	names := slices.Sorted(maps.Keys(c.operations))
 
 	// Ticks are a minute apart, so that none is a duplicate, and none is in the future.
@@ -172,11 +188,11 @@ func (c *coldTicks) measure(rounds int) map[string]coldCost {
 		return wall
 	})
 
-	costs := map[string]coldCost{}
+	starts := map[string]coldStarts{}
 	for _, name := range names {
-		costs[name] = coldCost{median(wallTimes[name]) / 1e6, median(cpuTimes[name]) / 1e6}
+		starts[name] = coldStarts{wallTimes[name], cpuTimes[name]}
 	}
-	return costs
+	return starts
 }
 
 // scheduledEvent is the format of a rule's default event. Its argument is the tick.

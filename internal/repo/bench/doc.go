@@ -30,10 +30,11 @@
 //
 // A cold tick lasts from the start of a function's process to its response to a scheduled event.
 // The function reaches the DynamoDB and EventBridge emulators over TLS, with a round trip of 5 ms,
-// and loads its usual root certificates. Its CPU is not throttled. The results are medians of 75
-// starts in Go and 15 in Python, and the compared functions take turns in random order. The CPU
-// time includes the layer's process. The benchmark checks the operations that each tick sends. In Go,
-// it also compares the two functions' request bodies, apart from IDs and numbers.
+// and loads its usual root certificates. Its CPU is not throttled. In each of 75 rounds, the
+// compared functions start once, in random order. A function's time is the median of the rounds, and
+// an added time is the median of the differences within a round. The CPU time includes the layer's
+// process. The benchmark checks the operations that each tick sends. In Go, it also compares the two
+// functions' request bodies, apart from IDs and numbers.
 //
 // Short waits and conflicts use virtual time and the model of package conflicts.
 //
