@@ -47,7 +47,7 @@ func TestColdTickGo(t *testing.T) {
 // TestColdTickPython compares what the layer and Powertools idempotency add to a Python function.
 func TestColdTickPython(t *testing.T) {
 	python := runtimeCommand(t, "RUNTIME_PYTHON")
-	wrapper := []string{build(t, "cmd/solotick-wrapper")}
+	launcher := []string{"/bin/bash", "-c", `exec "$0" "$@"`, build(t, "cmd/solotick-wrapper")} // like the layer's script
 	for _, app := range []struct {
 		module, what string
 		operations   []string
@@ -65,10 +65,13 @@ func TestColdTickPython(t *testing.T) {
 		alone := slices.Concat(python, []string{app.module + ".handler"})
 		idempotent := slices.Concat(python, []string{"idempotent.handler"})
 		c.add("alone", alone, env, app.operations)
-		c.add("layer", slices.Concat(wrapper, alone), env, append([]string{"UpdateItem", "UpdateItem", "PutEvents", "PutEvents"}, app.operations...))
+		c.add("layer", slices.Concat(launcher, alone), env, append([]string{"UpdateItem", "UpdateItem", "PutEvents", "PutEvents"}, app.operations...))
 		c.add("powertools", idempotent, env, append([]string{"PutItem", "UpdateItem"}, app.operations...))
 
 		starts := c.measure()
+		if counted := c.processes["layer"]; counted < 2 {
+			t.Fatalf("counted the CPU time of %d process, want the wrapper and Python", counted)
+		}
 		layer := starts["layer"].minus(starts["alone"]).median()
 		powertools := starts["powertools"].minus(starts["alone"]).median()
 
@@ -110,22 +113,30 @@ type coldTicks struct {
 
 	operations map[string][]string     // what each function must send per tick, sorted
 	sent       map[string][]apiRequest // each function's requests for its last tick
+	processes  map[string]int          // each function's number of processes after its last tick
 }
 
 func newColdTicks(t *testing.T) *coldTicks {
 	t.Helper()
 	s, _ := newService(t)
-	c := &coldTicks{service: s, remote: newRemote(t), root: t.TempDir(), operations: map[string][]string{}, sent: map[string][]apiRequest{}}
+	c := &coldTicks{
+		service: s, remote: newRemote(t), root: t.TempDir(),
+		operations: map[string][]string{}, sent: map[string][]apiRequest{}, processes: map[string]int{},
+	}
 	if err := os.CopyFS(c.root, os.DirFS(filepath.Join(root(t), "internal/repo/bench/testdata/python"))); err != nil {
 		t.Fatal(err)
+	}
+
+	// SSL_CERT_FILE replaces the system's bundle, but Go also loads every file in this directory.
+	if bundles, _ := filepath.Glob("/etc/ssl/certs/*.crt"); len(bundles) == 0 {
+		t.Fatal("no *.crt file in /etc/ssl/certs: install the system's root certificates, which a cold tick must load")
 	}
 
 	c.env = map[string]string{
 		"AWS_EC2_METADATA_DISABLED":    "true",
 		"AWS_ENDPOINT_URL":             c.remote.dynamoDB.URL,
 		"AWS_ENDPOINT_URL_EVENTBRIDGE": c.remote.eventBridge.URL,
-		// Go still loads the system's root certificates, from their directory.
-		"SSL_CERT_FILE": c.writeRoots("go.pem", nil),
+		"SSL_CERT_FILE":                c.writeRoots("go.pem", nil),
 	}
 	return c
 }
@@ -203,7 +214,13 @@ const scheduledEvent = `{"version": "0", "id": "53dc4d37-cffa-4f76-80c9-8b7d4a4d
 func (c *coldTicks) tick(name string, due time.Time) (wall, used time.Duration) {
 	c.t.Helper()
 	res := c.invoke(name, fmt.Sprintf(scheduledEvent, due.UTC().Format(time.RFC3339)))
-	used = treeCPU(c.t, c.pid(name, res.Environment)) // the emulator has frozen the processes
+
+	pids := processTree(c.t, c.pid(name, res.Environment)) // the emulator has frozen the processes
+	for _, pid := range pids {
+		used += processCPU(c.t, pid)
+	}
+	c.processes[name] = len(pids)
+
 	wall = c.stop(name, res) + res.Duration
 	c.sent[name] = c.remote.takeRequests()
 	return wall, used
@@ -249,25 +266,31 @@ func (c *coldTicks) maskedRequests(name string) string {
 	return strings.Join(lines, "\n")
 }
 
-// treeCPU returns the CPU time of a process and its live descendants.
-func treeCPU(t *testing.T, pid int) time.Duration {
+// processCPU returns the CPU time of a process.
+func processCPU(t *testing.T, pid int) time.Duration {
 	t.Helper()
 	var clock unix.Timespec
 	if err := unix.ClockGettime(int32(^pid<<3|2), &clock); err != nil { // the ID that clock_getcpuclockid returns
 		t.Fatalf("read the CPU time of process %d: %v", pid, err)
 	}
-	total := time.Duration(clock.Nano())
+	return time.Duration(clock.Nano())
+}
 
+// processTree returns the IDs of a process and its live descendants.
+func processTree(t *testing.T, pid int) []int {
+	t.Helper()
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	if len(lists) == 0 {
 		t.Fatalf("list the children of process %d: the kernel must have CONFIG_PROC_CHILDREN", pid)
 	}
+
+	pids := []int{pid}
 	for _, list := range lists {
 		children, _ := os.ReadFile(list) // fails if the thread has exited
 		for field := range strings.FieldsSeq(string(children)) {
 			child, _ := strconv.Atoi(field)
-			total += treeCPU(t, child)
+			pids = append(pids, processTree(t, child)...)
 		}
 	}
-	return total
+	return pids
 }
