@@ -22,6 +22,9 @@ var _ = func(v lock.State) {
 	var _ *int64 = &v.Token
 }
 var _ func(*lock.Lease) = (*lock.Lease).Renew
+var _ = (*func())((*lock.Work)(nil))
+var _ lock.Client = (interface{ Get() })(nil)
+var _ func(lock.Work, lock.Client) = lock.Run
 `
 
 func TestRecordDeletesOnlySupersededRecordings(t *testing.T) {
@@ -38,6 +41,7 @@ func TestRecordDeletesOnlySupersededRecordings(t *testing.T) {
 		"equal tables":         {file: "tables.json", older: item, newer: item, kept: true},
 		"other random IDs":     {file: "interrupted.json", older: item, newer: withIDs},
 		"another value":        {file: "interrupted.json", older: item, newer: strings.Replace(item, "1}", "2}", 1), kept: true},
+		"empty ID":             {file: "interrupted.json", older: item, newer: strings.Replace(item, "3CC2WNVRCGNMMZIFYZNKQSNFP7", "", 1), kept: true},
 		"another variable":     {file: "variables.json", older: `["SOLOTICK_RUN"]`, newer: `["SOLOTICK_JOB"]`, kept: true},
 		"added name":           {file: "program.go", older: sampleProgram, newer: sampleProgram + "var _ func() = lock.Open\n"},
 		"renamed import":       {file: "constructs.go", older: sampleProgram, newer: strings.NewReplacer("lock.", "kit.", "lock ", "kit ").Replace(sampleProgram)},
@@ -46,6 +50,8 @@ func TestRecordDeletesOnlySupersededRecordings(t *testing.T) {
 		"missing constant":     {file: "program.go", older: sampleProgram, newer: edit("Max", "Min"), kept: true},
 		"missing method":       {file: "program.go", older: sampleProgram, newer: edit("Renew", "Release"), kept: true},
 		"field without a type": {file: "program.go", older: sampleProgram, newer: edit("var _ *int64 = &v.Token", ""), kept: true},
+		"unchecked definition": {file: "program.go", older: sampleProgram, newer: edit("var _ = (*func())((*lock.Work)(nil))", ""), kept: true},
+		"unchecked interface":  {file: "program.go", older: sampleProgram, newer: edit("var _ lock.Client = (interface{ Get() })(nil)", ""), kept: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, contracts := oneRecording(t, c.file, c.older, c.newer)

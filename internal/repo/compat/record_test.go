@@ -76,7 +76,8 @@ func deleteSuperseded(t *testing.T, older []recording, newer map[string][]byte) 
 var randomID = regexp.MustCompile(`\b([A-Z2-7]{26}|[A-Z2-7]{16})\b`)
 
 func equalExceptIDs(_ *testing.T, newer, older []byte) bool {
-	return bytes.Equal(randomID.ReplaceAll(newer, nil), randomID.ReplaceAll(older, nil))
+	mask := []byte("ID")
+	return bytes.Equal(randomID.ReplaceAll(newer, mask), randomID.ReplaceAll(older, mask))
 }
 
 // usesAllNames reports whether the newer program uses every name that the older program uses. If both
@@ -93,7 +94,8 @@ func usesAllNames(t *testing.T, newer, older []byte) bool {
 	return true
 }
 
-// namesIn returns solotick's names in a generated program, as PATH.NAME or PATH.TYPE.MEMBER.
+// namesIn returns solotick's names in a generated program, as PATH.NAME or PATH.TYPE.MEMBER. A check of a
+// type's definition counts as another name, because the type can also appear without that check.
 func namesIn(t *testing.T, source []byte) map[string]bool {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
@@ -107,6 +109,12 @@ func namesIn(t *testing.T, source []byte) map[string]bool {
 	}
 
 	names := map[string]bool{}
+	add := func(e ast.Expr, suffix string) {
+		if name := fullName(scope, e); strings.HasPrefix(name, root) {
+			names[name+suffix] = true
+		}
+	}
+
 	ast.Inspect(file, func(node ast.Node) bool {
 		switch node := node.(type) {
 		case *ast.Field: // a parameter whose fields the next lines use
@@ -118,10 +126,12 @@ func namesIn(t *testing.T, source []byte) map[string]bool {
 		case *ast.KeyValueExpr: // a struct literal does not check a field's type
 			_, isField := node.Key.(*ast.Ident)
 			return !isField
+		case *ast.CallExpr: // checks an underlying type
+			add(node.Fun, " in a conversion")
+		case *ast.ValueSpec: // checks an interface's methods
+			add(node.Type, " in a declaration")
 		case *ast.SelectorExpr:
-			if name := fullName(scope, node); strings.HasPrefix(name, root) {
-				names[name] = true
-			}
+			add(node, "")
 		}
 		return true
 	})
