@@ -26,6 +26,7 @@ func TestUpgrade(t *testing.T) {
 	released := a.withReleasedCLI()
 	old := released.install()
 	alerts := &alertLog{queue: a.subscribe(old.Topic, "alerts")}
+	upgrade := "solotick --region " + a.cfg.Region + " install"
 	a.buildGoFunction()
 	a.eachTool("released", func(a account, tool string) {
 		function := "digest-" + tool
@@ -35,7 +36,7 @@ func TestUpgrade(t *testing.T) {
 		a.want(0, "check "+function, " 0 broken")
 		if goProjects[tool] != nil {
 			a.wantGoFunctionAdopted("feed-" + tool)
-			a.want(0, "scan feed-"+tool, "no alerts", "solotick install")
+			a.want(0, "scan feed-"+tool, "no alerts", upgrade)
 		}
 	})
 	a.wantOldLayerOperated(alerts)
@@ -44,8 +45,8 @@ func TestUpgrade(t *testing.T) {
 	a.want(0, "pause ledger --reason upgrade")
 	// The released observer does not continue these ticks, so the upgrade must.
 	a.sendTicks("export-wrap", "export-start")
-	a.want(1, "scan export-wrap", "not continued", "solotick install")
-	a.want(1, "scan export-start", "not continued", "solotick install")
+	a.want(1, "scan export-wrap", "not continued", upgrade)
+	a.want(1, "scan export-start", "not continued", upgrade)
 
 	current := a.installWithInterruptions()
 	if current.Layer == old.Layer || current.Policy != old.Policy || current.Topic != old.Topic {
