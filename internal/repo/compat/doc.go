@@ -44,8 +44,8 @@
 //
 // Then append the release to allReleases.
 //
-// When the oldest release is no longer supported, delete its directory. Recordings are Go source or
-// JSON, because compiled export data stays readable for only two Go releases.
+// When the oldest release is no longer supported, delete its directory and remove it from allReleases.
+// Recordings are Go source or JSON, because compiled export data stays readable for only two Go releases.
 //
 // Fixing a wrong result is not a breaking change. Edit the recording manually and give the
 // reason in the commit message.
