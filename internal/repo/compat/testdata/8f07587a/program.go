@@ -29,6 +29,7 @@ import (
 	control "github.com/solotick/solotick/lockkit/singleton/control"
 	job "github.com/solotick/solotick/lockkit/singleton/job"
 	singleton_manifest "github.com/solotick/solotick/lockkit/singleton/manifest"
+	period "github.com/solotick/solotick/lockkit/singleton/period"
 	reconcile "github.com/solotick/solotick/lockkit/singleton/reconcile"
 	singletontest "github.com/solotick/solotick/lockkit/singleton/singletontest"
 	metric "go.opentelemetry.io/otel/metric"
@@ -1609,6 +1610,30 @@ var _ = func(v singleton_manifest.Table) {
 	var _ *string = &v.SortKey
 	var _ *string = &v.TTLAttribute
 }
+
+// Package github.com/solotick/solotick/lockkit/singleton/period.
+var _ = func(v period.Calendar) {
+	_ = period.Calendar{Unit: v.Unit, TimeZone: v.TimeZone, First: v.First}
+	_ = v == v
+	var _ *period.Unit = &v.Unit
+	var _ *string = &v.TimeZone
+	var _ *string = &v.First
+}
+var _ func(period.Calendar, context.Context, *singleton.Run, func(context.Context, period.Period) error) error = period.Calendar.Each
+var _ func(period.Calendar, *singleton.Run) ([]period.Period, error) = period.Calendar.Ended
+var _ = map[bool]int{false: 0, period.Day == period.Unit("day"): 1}
+var _ = map[bool]int{false: 0, period.Hour == period.Unit("hour"): 1}
+var _ = map[bool]int{false: 0, period.Month == period.Unit("month"): 1}
+var _ = func(v period.Period) {
+	_ = period.Period{Key: v.Key, Start: v.Start, End: v.End}
+	_ = v == v
+	var _ *string = &v.Key
+	var _ *time.Time = &v.Start
+	var _ *time.Time = &v.End
+}
+var _ = map[bool]int{false: 0, period.Quarter == period.Unit("quarter"): 1}
+var _ = (*string)((*period.Unit)(nil))
+var _ = map[bool]int{false: 0, period.Week == period.Unit("week"): 1}
 
 // Package github.com/solotick/solotick/lockkit/singleton/reconcile.
 var _ reconcile.Invoker = (interface {
