@@ -103,9 +103,9 @@ func TestSharedMonitoringTable(t *testing.T) {
 			}
 		})
 	}
-	checkTable(t, "shared", "| Item | Adopted function | Go job | Go job with `FinishWithin` |", rows...)
+	checkTable(t, "shared", "| Item | Adopted function | Go job | Long job in Go |", rows...)
 	checkTableIn(t, "README.md", "figures", "| Measurement | Value |",
-		fmt.Sprintf("| DynamoDB requests per tick | %d, or %d for a long job |", requests[0], requests[2]),
+		fmt.Sprintf("| DynamoDB requests per tick | %d, or %d for a long job, plus your writes |", requests[0], requests[2]),
 		fmt.Sprintf("| Takeover after a crash | one lease after the next retry or tick arrives; the default lease is at most %g seconds |", job.DefaultLease.Seconds()),
 		fmt.Sprintf("| Monthly [cost](docs/cost.md) of a 256 MB job that runs for one second every five minutes | $%.2f, or $%.2f for a long job |", max(totals[0], totals[1]), totals[2]),
 	)
