@@ -16,6 +16,10 @@ import (
 var harmless = regexp.MustCompile(`^(|-?\d{1,9}(\.\d+)?|(\d{1,5}(\.\d+)?(ms|[smhdw])){1,3}|` +
 	`(?i:true|false|\d{1,5} ?(second|minute|hour|day|week)s?|trace|debug|info|notice|warn|warning|error|critical|fatal))$`)
 
+// periodKey matches the key of a calendar's period, such as the value of FIRST_DAY. It allows a missing
+// zero, so that the calendar reports that typo.
+var periodKey = regexp.MustCompile(`^\d{4}-[WQ]?\d\d?(-\d\d?(T\d\d?)?)?$`)
+
 // classifyVariables decides which of a function's variables are set locally.
 func (t template) classifyVariables(j *JobSettings, f function, tableName func(any) string) {
 	j.Tables = map[string]string{}
@@ -43,7 +47,7 @@ func (t template) classifyVariables(j *JobSettings, f function, tableName func(a
 			if _, ok := t.Parameters[resourceID(value)]; ok && j.Others[variable] == "" {
 				put(&j.Parameters, variable, resourceID(value))
 			}
-		case variable == "TZ", harmless.MatchString(text), slices.Contains(explicit, text):
+		case variable == "TZ", harmless.MatchString(text), periodKey.MatchString(text), slices.Contains(explicit, text):
 			put(&j.Settings, variable, text)
 		default:
 			j.Others[variable] = ""

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -31,6 +32,24 @@ Resources:
 			got := strings.Join(s.Jobs["Job"].Notes, "\n")
 			if err != nil || !strings.HasSuffix(got, want) || want == "" && got != "" {
 				t.Errorf("%q under %q: got notes %q and error %v, want %q", value, parent, got, err, want)
+			}
+		}
+	}
+}
+
+func TestReadPassesPeriodKeys(t *testing.T) {
+	for value, passed := range map[string]bool{
+		"2026-10-25T01": true, "2026-10-25": true, "2026-W43": true, "2026-10": true, "2026-Q4": true,
+		"2026-6-1":      true, // the calendar's error then shows the typo
+		"2026-10-25-db": false, "logs-2026-10": false, "1234-5678-9012": false,
+	} {
+		for _, written := range []string{value, strconv.Quote(value)} {
+			s, err := Read([]byte(withVariable(written)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := s.Jobs["Job"].Settings["V"] == value; got != passed {
+				t.Errorf("%s: passed is %t, want %t", written, got, passed)
 			}
 		}
 	}
