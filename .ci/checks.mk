@@ -37,10 +37,11 @@ test-latest-sdk: ## test the library with the latest AWS SDK
 	$(TEST_RUNTIME) go $(GO_TEST) -modfile=build/latest.mod -mod=mod $(ARGS) . ./lockkit/... ./events/... ./internal/base/... ./internal/deployed/...
 
 # This target finds faults in our own code for macOS. It does not imitate the macOS kernel or tools.
+# It needs -count=1, because Go's test cache ignores ZONEINFO.
 .PHONY: test-macos-sources
-test-macos-sources: ## run the root module's quick suite on Linux with the source files for macOS
+test-macos-sources: ## run the root module's quick suite on Linux with the source files and time zone names of macOS
 	go run ./internal/repo/asmacos build/macos
-	$(TEST_RUNTIME) go $(GO_TEST) -overlay build/macos/overlay.json -short $(ARGS) $(SLOWEST) ./...
+	ZONEINFO="$(CURDIR)/build/macos/zoneinfo" $(TEST_RUNTIME) go $(GO_TEST) -count=1 -overlay build/macos/overlay.json -short $(ARGS) $(SLOWEST) ./...
 
 .PHONY: test-infra
 test-infra: node_modules ## test the CDK constructs and app (needs Node)
@@ -159,8 +160,8 @@ test-quickstart: ## run the README's commands in a fresh clone, including make d
 	$(QUIET_NODE) go test -tags starter -count=1 -timeout 40m -v -run '^TestQuickStart$$' $(ARGS) ./internal/dev/starter
 
 .PHONY: test-starter
-test-starter: ## get the library as the manual says, and deploy a simulated release's new project to the AWS emulator; needs Node
-	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v -run '^Test(PublishedRelease|Library)' $(ARGS) ./internal/dev/starter
+test-starter: ## get the library as the manual says, deploy a new project to the AWS emulator, and change a project as users do; needs Node
+	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 40m -v -run '^Test(PublishedRelease|Library|LaterSteps)' $(ARGS) ./internal/dev/starter
 
 # The integration tests spend most of their time waiting, so they run in parallel. Tests that do
 # not depend on the choice of DynamoDB emulator run only once. If a lock violates a guarantee, the

@@ -2,10 +2,12 @@
 // also selects the runtime.GOOS branches for macOS, and hides /proc. It is derived from the build
 // constraints, so a new file needs no entry here.
 //
+// It also writes time zone files whose names have the wrong case, because macOS ignores case in file names.
+//
 // Run it in the module's root:
 //
 //	go run ./internal/repo/asmacos DIR
-//	go test -overlay DIR/overlay.json ./...
+//	ZONEINFO=$PWD/DIR/zoneinfo go test -count=1 -overlay DIR/overlay.json ./...
 package main
 
 import (
@@ -40,7 +42,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: asmacos DIR")
 		os.Exit(2)
 	}
-	if err := write(os.Args[1]); err != nil {
+
+	dir := os.Args[1]
+	if err := errors.Join(write(dir), writeZones(filepath.Join(dir, "zoneinfo"))); err != nil {
 		fmt.Fprintln(os.Stderr, "asmacos:", err)
 		os.Exit(1)
 	}
