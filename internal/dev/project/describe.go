@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -174,18 +176,29 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 		end = "failed with " + exit.Error()
 	}
 	return nil, fmt.Sprintf(`it %s after %s without calling solotick.Start. %s
-	Open connections in the handler, not before solotick.Start. Set required variables with --env NAME=VALUE.
+	Read secrets and open connections in the handler, not before solotick.Start: this run only reads the job's settings, and has no AWS access.
+	Set required variables with --env NAME=VALUE.
 	To omit this program, pass the other jobs' packages as arguments, such as ./functions/...`,
 		end, time.Since(began).Round(10*time.Millisecond), lastLines(output.Name()))
 }
 
-// lastLines formats the end of a program's output for an error message.
+// stackHeader matches the first line of a goroutine's stack trace.
+var stackHeader = regexp.MustCompile(`^goroutine \d+ .*\]:$`)
+
+// lastLines formats the end of a program's output for an error message. After a panic, it shows
+// the lines around the start of the stack trace, which give the panic's message and location.
 func lastLines(path string) string {
 	const maxLines = 5
 	text, err := os.ReadFile(path)
 	if err != nil || len(text) == 0 {
 		return "It printed nothing."
 	}
+
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return "It printed:\n\t\t" + strings.Join(lines[max(0, len(lines)-maxLines):], "\n\t\t")
+	end := slices.IndexFunc(lines, stackHeader.MatchString)
+	if end < 0 {
+		end = len(lines)
+	}
+	shown := lines[max(0, end-maxLines):min(len(lines), end+maxLines)]
+	return "It printed:\n\t\t" + strings.Join(shown, "\n\t\t")
 }

@@ -140,6 +140,29 @@ func TestDescribeKillsProcessGroup(t *testing.T) {
 	}
 }
 
+func TestDescribeShowsCauseOfEarlyExit(t *testing.T) {
+	stack := "\n\ngoroutine 1 [running]:\nmain.must()\n\tconfig.go:7\n" + strings.Repeat("main.load()\n\tmain.go:3\n", 5)
+	for output, wants := range map[string][]string{
+		"panic: API_URL is required" + stack:                                {"API_URL is required", "config.go:7"},
+		strings.Repeat("goroutine 1 started\n", 20) + "GetSecretValue: EOF": {"GetSecretValue: EOF", "no AWS access", "secrets"},
+	} {
+		programs, err := prebuilt(prebuiltScripts(t, map[string]string{"report": `echo "$OUTPUT" >&2; exit 2`}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		l := loader{describeTimeout: time.Minute, input: &input{env: map[string]string{"OUTPUT": output}}}
+		if err := l.describeAll(t.Context(), programs); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, want := range wants {
+			if !strings.Contains(programs[0].note, want) {
+				t.Errorf("%q not found in:\n%s", want, programs[0].note)
+			}
+		}
+	}
+}
+
 func TestChooseSkipsUndescribedPrograms(t *testing.T) {
 	good, bad := program{name: "good", description: parseDescription(t, jobJSON("good"))}, program{name: "bad", note: "bad is skipped"}
 	l := loader{}

@@ -94,7 +94,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	target := r.Header.Get("X-Amz-Target")
 	run, known := operations[target]
 	if !known {
-		reject(w, r, cmp.Or(target, signatureOf(r).service))
+		a.reject(w, r, cmp.Or(target, signatureOf(r).service))
 		return
 	}
 

@@ -190,11 +190,14 @@ var variables = map[string]string{
 }
 
 // reject responds to a request for an unsupported service, using the client's protocol.
-func reject(w http.ResponseWriter, r *http.Request, what string) {
+func (a *Account) reject(w http.ResponseWriter, r *http.Request, what string) {
 	const code, protocol, binary = awserr.NotEmulated, "Smithy-Protocol", "rpc-v2-cbor"
 	service := signatureOf(r).service
 	message := fmt.Sprintf("solotick does not emulate %s: set an endpoint for it, for example --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
 		what, cmp.Or(variables[service], strings.ToUpper(service), "SERVICE"))
+	if a.Profile == nil && !emulated[service] {
+		message += "; or, to use your real AWS account, pass --profile NAME"
+	}
 
 	type errorBody struct{ Code, Message string }
 	var body any

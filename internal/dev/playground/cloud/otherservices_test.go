@@ -89,6 +89,29 @@ func TestProfileForwarding(t *testing.T) {
 	}
 }
 
+func TestRejectionSuggestsProfileOnlyIfItHelps(t *testing.T) {
+	const advice = "to use your real AWS account, pass --profile"
+	a, config := newAccount(t, func([]byte) {})
+	getSecret := func() error {
+		_, err := ssm.NewFromConfig(config).GetParameter(t.Context(), &ssm.GetParameterInput{Name: aws.String("password")})
+		return err
+	}
+
+	if err := getSecret(); err == nil || !strings.Contains(err.Error(), advice) {
+		t.Errorf("without a profile: got %v, want the advice", err)
+	}
+
+	_, err := eventbridge.NewFromConfig(config).ListRules(t.Context(), &eventbridge.ListRulesInput{})
+	if err == nil || strings.Contains(err.Error(), advice) {
+		t.Errorf("for a service that is never forwarded: got %v, want an error without the advice", err)
+	}
+
+	a.Profile = NewProfile("dev", config)
+	if err := getSecret(); err == nil || strings.Contains(err.Error(), advice) {
+		t.Errorf("with a profile, but not from a function: got %v, want an error without the advice", err)
+	}
+}
+
 func TestProfileServiceAddress(t *testing.T) {
 	for service, want := range map[string]string{
 		"sqs": "https://sqs.eu-west-1.amazonaws.com", "ses": "https://email.eu-west-1.amazonaws.com", "iam": "https://iam.amazonaws.com",
