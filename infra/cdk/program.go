@@ -26,7 +26,7 @@ func checkExecutable(dir, name string, architecture awslambda.Architecture) erro
 	file := filepath.Join(dir, name)
 	info, err := os.Stat(file)
 	if err != nil {
-		return fmt.Errorf("invalid Code %q: the directory has no file %s; build it first (%w)", dir, name, err)
+		return fmt.Errorf("invalid Code %q: the directory has no file %s; build it first, or correct Code if you renamed a directory (%w)", dir, name, err)
 	}
 	if info.IsDir() {
 		return fmt.Errorf("%s is a directory: must be an executable", file)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -78,14 +79,14 @@ func newNew(c Console) *cobra.Command {
 				}
 			}
 
-			c.printCreated(created, source)
+			c.printCreated(created, source, inWorkspace(cmd.Context()))
 			return nil
 		},
 	}
 }
 
 // printCreated lists the new files and the next steps.
-func (c Console) printCreated(created *starter.Result, source starter.Source) {
+func (c Console) printCreated(created *starter.Result, source starter.Source, workspace bool) {
 	fmt.Fprintln(c.Out, "Created:")
 	for _, name := range created.Files {
 		fmt.Fprintln(c.Out, "  "+path.Join(created.Dir, name))
@@ -102,7 +103,7 @@ func (c Console) printCreated(created *starter.Result, source starter.Source) {
 	}
 
 	fmt.Fprintln(c.Out, "Next steps:")
-	lines := nextSteps(created, source)
+	lines := nextSteps(created, source, workspace)
 	for _, line := range lines {
 		fmt.Fprintln(c.Out, "  "+line)
 	}
@@ -112,7 +113,7 @@ func (c Console) printCreated(created *starter.Result, source starter.Source) {
 }
 
 // nextSteps returns the commands that get the new job running.
-func nextSteps(created *starter.Result, source starter.Source) (lines []string) {
+func nextSteps(created *starter.Result, source starter.Source, workspace bool) (lines []string) {
 	if created.Dir != "" {
 		lines = append(lines, "cd "+created.Dir)
 	}
@@ -127,11 +128,20 @@ func nextSteps(created *starter.Result, source starter.Source) (lines []string) 
 	if source == (starter.Source{}) && created.Deploy {
 		lines = append(lines, shell.Line("go", "-C", "infra", "mod", "edit", "-replace="+version.Module+"="+from, "-replace="+version.Constructs+"="+path.Join(from, "infra")))
 	}
+	if workspace && created.Deploy {
+		lines = append(lines, "go work use . infra")
+	}
 	// Suggest go mod tidy unless `solotick new` has already run it in the new project.
 	if created.Dir == "" || !created.Requires {
 		lines = append(lines, "go mod tidy")
 	}
 	return append(lines, "solotick up")
+}
+
+// inWorkspace reports whether a go.work file applies to the current directory.
+func inWorkspace(ctx context.Context) bool {
+	file, err := exec.CommandContext(ctx, "go", "env", "GOWORK").Output() // a path, "off" or empty
+	return err == nil && filepath.IsAbs(string(file))
 }
 
 // unknownCheckout replaces the path of the solotick clone in printed commands if that path is

@@ -137,6 +137,25 @@ func TestNewRejectsCDKModule(t *testing.T) {
 	}
 }
 
+func TestNewPrintsWorkspaceStep(t *testing.T) {
+	fakeTidy(t)
+	for setting, want := range map[string]bool{"": true, "off": false} {
+		t.Setenv("GOWORK", setting)
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile("go.work", []byte("go 1.26.0\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		var out bytes.Buffer
+		if code := Run(t.Context(), []string{"new", "letters"}, Console{Getenv: os.Getenv, Out: &out, Err: &out}); code != exitOK {
+			t.Fatalf("exit code %d: %s", code, &out)
+		}
+		if got := strings.Contains(out.String(), "  go work use . infra\n"); got != want {
+			t.Errorf("GOWORK=%s: prints the step = %t, want %t:\n%s", setting, got, want, &out)
+		}
+	}
+}
+
 func TestNextSteps(t *testing.T) {
 	for _, c := range []struct {
 		made    starter.Result
@@ -149,7 +168,7 @@ func TestNextSteps(t *testing.T) {
 		{starter.Result{Requires: true}, "", []string{"go mod tidy", "solotick up"}},
 		{starter.Result{Dir: "letters"}, "", []string{"cd letters", "go mod edit -replace=github.com/solotick/solotick=CHECKOUT", "go mod tidy", "solotick up"}},
 	} {
-		if got := nextSteps(&c.made, starter.Source{Release: c.release}); !slices.Equal(got, c.want) {
+		if got := nextSteps(&c.made, starter.Source{Release: c.release}, false); !slices.Equal(got, c.want) {
 			t.Errorf("%+v, %q: %q, want %q", c.made, c.release, got, c.want)
 		}
 	}

@@ -117,24 +117,20 @@ func addJob(dir string, mod []byte, d data) (*Result, error) {
 			app = "infra/main.go"
 		}
 		result.Edits = append(result.Edits, Edit{app, "add jobs." + d.Variable + " to the jobs that it deploys"})
-	} else {
-		for _, f := range []struct{ name, separator string }{{".gitignore", "\n"}, {"Makefile", "\n\n"}} {
-			if !exists(f.name) {
-				continue
-			}
-			missing, err := missingParts(filepath.Join(dir, f.name), files[f.name], f.separator)
-			if err != nil {
-				return nil, err
-			}
-			if missing != "" {
-				result.Edits = append(result.Edits, Edit{f.name, "add these lines as needed:\n" + missing})
-			}
-		}
 	}
 
+	additions, err := missingLines(dir, files, deployed)
+	if err != nil {
+		return nil, err
+	}
+	result.Edits = append(result.Edits, additions...)
+
 	maps.DeleteFunc(files, func(name, _ string) bool {
-		ofJob := name == settings || strings.HasPrefix(name, function+"/")
-		return !ofJob && (deployed || exists(name) || name == "README.md")
+		if exists(name) || name == "README.md" {
+			return true
+		}
+		ofJob := strings.HasPrefix(name, "jobs/") || strings.HasPrefix(name, "functions/")
+		return deployed && !ofJob
 	})
 	result.Files = slices.Sorted(maps.Keys(files))
 	if err := write(dir, files); err != nil {
@@ -143,15 +139,33 @@ func addJob(dir string, mod []byte, d data) (*Result, error) {
 	return result, nil
 }
 
-// missingParts splits the text at the separator and returns the parts that the file does not
-// contain.
-func missingParts(file, text, separator string) (string, error) {
-	has, err := os.ReadFile(file)
-	if err != nil {
-		return "", err
+// missingLines returns the generated lines that an existing .gitignore or Makefile lacks. A module
+// that is already deployed has its own build, so it needs only to ignore its local secrets.
+func missingLines(dir string, files map[string]string, deployed bool) (edits []Edit, err error) {
+	type file struct{ name, text, separator string }
+	wanted := []file{{".gitignore", files[".gitignore"], "\n"}, {"Makefile", files["Makefile"], "\n\n"}}
+	if deployed {
+		wanted = []file{{".gitignore", ".env", "\n"}}
 	}
-	parts := slices.DeleteFunc(strings.Split(strings.TrimSpace(text), separator), func(part string) bool { return strings.Contains(string(has), part) })
-	return strings.Join(parts, separator), nil
+
+	for _, f := range wanted {
+		existing, err := os.ReadFile(filepath.Join(dir, f.name))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		// Compare whole lines, because .envrc does not ignore .env.
+		lines := "\n" + strings.ReplaceAll(string(existing), "\r\n", "\n") + "\n"
+		parts := strings.Split(strings.TrimSpace(f.text), f.separator)
+		missing := slices.DeleteFunc(parts, func(part string) bool { return strings.Contains(lines, "\n"+part+"\n") })
+		if len(missing) > 0 {
+			edits = append(edits, Edit{f.name, "add these lines as needed:\n" + strings.Join(missing, f.separator)})
+		}
+	}
+	return edits, nil
 }
 
 // write creates all files or none. It fails if a file exists.
@@ -244,8 +258,10 @@ func (d data) files() (map[string]string, error) {
 		"README.md":                             "README.md",
 		"go.mod":                                "go.mod",
 		"jobs/" + d.Name + ".go":                "settings.go",
+		"jobs/" + d.Name + "_test.go":           "settings_test.go",
 		"functions/" + d.Name + "/main.go":      "function.go",
 		"functions/" + d.Name + "/main_test.go": "function_test.go",
+		"infra/build.sh":                        "build.sh",
 		"infra/go.mod":                          "infra.mod",
 		"infra/cdk.json":                        "cdk.json",
 		"infra/main.go":                         "infra.go",

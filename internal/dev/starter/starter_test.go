@@ -69,8 +69,8 @@ func TestNewCreatesProject(t *testing.T) {
 		t.Errorf("got %+v", result)
 	}
 	files := read(t, filepath.Join(root, result.Dir))
-	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, result.Files) || len(got) != 10 {
-		t.Errorf("files on disk = %q, want the 10 reported files %q", got, result.Files)
+	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, result.Files) || len(got) != 12 {
+		t.Errorf("files on disk = %q, want the 12 reported files %q", got, result.Files)
 	}
 	for name, text := range files {
 		switch {
@@ -155,8 +155,8 @@ func TestNewAddsJobToModule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	job := []string{"functions/letters/main.go", "functions/letters/main_test.go", "jobs/letters.go"}
-	app := []string{"infra/cdk.json", "infra/go.mod", "infra/main.go"}
+	job := []string{"functions/letters/main.go", "functions/letters/main_test.go", "jobs/letters.go", "jobs/letters_test.go"}
+	app := []string{"infra/build.sh", "infra/cdk.json", "infra/go.mod", "infra/main.go"}
 	for name, c := range map[string]struct {
 		existing map[string]string
 		files    []string
@@ -167,6 +167,7 @@ func TestNewAddsJobToModule(t *testing.T) {
 			files:    job, edits: map[string]string{"infra/main.go": "jobs.Letters"},
 		},
 		"existing CDK app": {existing: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, edits: map[string]string{"your CDK app": "jobs.Letters"}},
+		"existing test":    {existing: map[string]string{"go.mod": mod, "cdk.json": "{}", "jobs/letters_test.go": "package jobs\n"}, files: job[:3], edits: map[string]string{"your CDK app": "jobs.Letters"}},
 		"module without a CDK app": {
 			existing: map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
 			files:    slices.Concat(job, app), edits: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},
@@ -198,6 +199,26 @@ func TestNewAddsJobToModule(t *testing.T) {
 		}
 		if !strings.Contains(files["functions/letters/main.go"], `"example.com/shop/jobs"`) {
 			t.Errorf("%s: the function does not import the repository's jobs", name)
+		}
+	}
+}
+
+func TestNewNamesMissingEnvLine(t *testing.T) {
+	for ignored, want := range map[string]bool{
+		"": true, ".envrc\n/.env.local\n": true, "# .env\n": true, "!.env\n": true,
+		".env": false, "/bin\r\n.env\r\n": false,
+	} {
+		for _, other := range []string{"README.md", "cdk.json"} { // without and with a CDK app
+			root := dirWith(t, map[string]string{"go.mod": "module shop\n", ".gitignore": ignored, other: ""})
+			result, err := New(root, "letters", Source{Release: "v0.9.0"})
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			got := slices.ContainsFunc(result.Edits, func(e Edit) bool { return e.Path == ".gitignore" && strings.HasSuffix(e.Add, "\n.env") })
+			if got != want {
+				t.Errorf("with %s and the .gitignore %q: names .env = %t, want %t", other, ignored, got, want)
+			}
 		}
 	}
 }
