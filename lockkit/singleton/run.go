@@ -23,6 +23,9 @@ import (
 // Run describes the current execution of a job and provides fenced writes. Its methods are
 // safe for concurrent use. The token does not change after the run ends, so fencing also
 // applies to late writes.
+//
+// Do not assign to Since or Tick. The loops use them to record progress, so a skipped item would be
+// recorded under the wrong tick, and could not be retried.
 type Run struct {
 	// Tick is when the job was due, in UTC. It is zero for a manual run without a tick.
 	//
@@ -31,8 +34,8 @@ type Run struct {
 	// a newer queued tick.
 	Tick time.Time
 	// Since is the start of the interval (Since, Tick] to process. It is the last completed
-	// tick, unless CatchUp limits the interval. To allow for late data, subtract the same delay
-	// from both Since and Tick.
+	// tick, unless CatchUp limits the interval. To allow for late data, query from Since.Add(-delay)
+	// to Tick.Add(-delay), and leave both fields unchanged.
 	//
 	// A job's first interval starts CatchUp before the first attempted tick. Without CatchUp it
 	// starts three times ExpectedInterval before that tick, or at the zero time if neither is
@@ -71,6 +74,7 @@ type Run struct {
 	skips        atomic.Pointer[wire.Skips] // as stored on the lock item
 	store        wire.Store
 	failedItem   atomic.Pointer[string] // the key of the item whose Handle has failed or is running
+	lostCommits  error                  // set after SQLPages has failed with errLostCommits; only the running loop uses it
 	table        string
 	logger       *slog.Logger
 

@@ -27,6 +27,8 @@ const (
 	conflictDelay   = 50 * time.Millisecond // doubles with each retry
 )
 
+var errLostCommits = errors.New("the database has lost commits of this run, as after a crash or a failover: check that commits and replication are synchronous")
+
 // sqlState returns the code of an error from pgx or lib/pq, or "" for any other error.
 func sqlState(err error) string {
 	if e, is := errors.AsType[interface {

@@ -3,6 +3,7 @@ package singleton
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"time"
 
@@ -41,6 +42,9 @@ import (
 // tcp_user_timeout for that case. On SQLite, a stalled transaction blocks other runs until its process
 // ends, and partitions need a busy timeout.
 //
+// MySQL and Aurora DSQL are not supported. Users of DSQL report that it rejects statement_timeout;
+// SQLPages was not tested there.
+//
 // # Editing the cursor
 //
 // The lock item has a copy of the cursor, which needs about 70 more bytes of MaxCursor. SQLPages updates
@@ -48,12 +52,30 @@ import (
 // older than the database's cursor, which the next run uses. If an operator clears the copy, edits it,
 // or replaces it with an older copy or a plain JSON cursor, the next run starts from there instead.
 //
-// If the database is restored to a time within the tick, the next run repeats the lost pages. If it has
-// no record of the copy, as after a restore to an earlier time, SQLPages fails until an operator clears
-// or sets the cursor. It cannot check completed ticks and partitions, or a copy that an earlier release
-// stored.
+// # Lost commits
+//
+// The guarantee needs durable commits, because a loss after the last page's commit goes unnoticed. A
+// database can lose commits in a restore, in a failover to an asynchronous replica, or in a crash with
+// synchronous_commit off.
+//
+// If the database loses pages between a run's transactions, SQLPages fails, as does any further call in
+// that run. The next run repeats exactly the lost pages, also after a loss between runs. If the database
+// has no record of the lock item's copy, as after a restore to a time before the tick, SQLPages fails
+// until an operator clears or sets the cursor. It cannot check completed ticks and partitions, or a copy
+// that an earlier release stored.
 func SQLPages[C any](ctx context.Context, run *Run, db *sql.DB, page func(ctx context.Context, tx *sql.Tx, cursor C) (next C, more bool, err error)) error {
-	return run.loop(ctx, func() error { return runSQLPages(ctx, run, db, page) })
+	return run.loop(ctx, func() error {
+		// A retry within the run would start from run.Cursor, and repeat the pages that were not lost.
+		if run.lostCommits != nil {
+			return run.lostCommits
+		}
+
+		err := runSQLPages(ctx, run, db, page)
+		if errors.Is(err, errLostCommits) {
+			run.lostCommits = err
+		}
+		return err
+	})
 }
 
 func runSQLPages[C any](ctx context.Context, run *Run, db *sql.DB, page func(context.Context, *sql.Tx, C) (C, bool, error)) error {
@@ -179,7 +201,7 @@ func (l *sqlLoop) runPages(ctx context.Context, page func(*sql.Tx) (cursor strin
 // only a claim can tell where to continue.
 func (l *sqlLoop) commitPage(ctx context.Context, page func(*sql.Tx) (cursor string, more bool, err error)) error {
 	began := time.Now()
-	next, err := l.table.advance(ctx, func(tx *sql.Tx) (sqlPosition, error) {
+	next, err := l.table.advance(ctx, l.at, func(tx *sql.Tx) (sqlPosition, error) {
 		cursor, more, err := page(tx)
 		next := sqlPosition{id: l.at.id, pages: l.at.pages + 1, cursor: cursor, done: !more}
 		if size, limit := len(next.encode(l.run)), l.run.plan.Spec.MaxCursor; err == nil && more && size > limit {
