@@ -12,6 +12,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/releasehook"
 )
 
 // Lease is a held lock. Its heartbeat renews it every third of its duration until it is
@@ -67,6 +68,7 @@ type Lease struct {
 	releasing     bool        // Release has suspended the heartbeat
 	timer         clock.Timer // fires at the next renewal or when the lease must end
 	cancelRenewal func()      // cancels the heartbeat's request
+	releaseHooks  []func()    // see package releasehook
 
 	// Guarded by writeSlot.
 	versions            versions
@@ -267,6 +269,9 @@ func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel con
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if p, ok := parent.(releasehook.Parent); ok {
+		l.releaseHooks = append(l.releaseHooks, p.Hook)
+	}
 	if l.ended != nil {
 		c.cancel(l.ended)
 		return ctx, c.forget // c was never registered, so this cancel function has no effect

@@ -20,6 +20,8 @@ import (
 // lease. If an extension rejects the release, Release returns its error and the lease
 // continues.
 func (l *Lease) Release(ctx context.Context) error {
+	defer l.runReleaseHooks()
+
 	timeout := readTimeout
 	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && time.Until(deadline) > 0 {
 		timeout = min(timeout, time.Until(deadline))
@@ -61,6 +63,21 @@ func (l *Lease) Release(ctx context.Context) error {
 		l.releaseErr = err
 	}
 	return l.wrap("release", err)
+}
+
+// runReleaseHooks calls the hooks if the lease has ended. They call user code, so they run without mu.
+func (l *Lease) runReleaseHooks() {
+	if l.endedError() == nil {
+		return
+	}
+
+	l.mu.Lock()
+	hooks := l.releaseHooks
+	l.mu.Unlock()
+
+	for _, hook := range hooks {
+		hook()
+	}
 }
 
 // abandonRelease ends the lease locally and logs a warning. Release calls it if it cannot confirm

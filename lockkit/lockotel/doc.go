@@ -5,6 +5,10 @@
 //	tracer, err := lockotel.New()
 //	locks, err := lockkit.New(client, "locks", lockkit.WithTracer(tracer))
 //
+// Lambda freezes the process between invocations, which stops background exports. Release your
+// leases, and then call ForceFlush on the SDK's providers before the handler returns. The metric
+// active_leases is up to date when Release returns.
+//
 // Holder labels are never exported. Error messages are not exported either, because they can
 // contain labels. Lock names appear only on spans, to limit metric cardinality.
 //

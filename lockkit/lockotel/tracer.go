@@ -3,6 +3,7 @@ package lockotel
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
@@ -10,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/solotick/solotick/internal/base/releasehook"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -152,14 +154,16 @@ func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 }
 
 // trackActive counts the lease as active until it ends. The count is decremented exactly once,
-// whether the lease is released or lost.
+// whether the lease is released or lost, and at the latest before Release returns.
 func (t *tracer) trackActive(ctx context.Context, lease *lockkit.Lease, attributes metric.MeasurementOption) {
 	ctx = context.WithoutCancel(ctx)
 	t.held.Add(ctx, 1, attributes)
-	held, cancel := lease.Context(ctx)
+	decrement := sync.OnceFunc(func() { t.held.Add(ctx, -1, attributes) })
+
+	held, cancel := lease.Context(releasehook.Parent{Context: ctx, Hook: decrement})
 	context.AfterFunc(held, func() {
 		cancel()
-		t.held.Add(ctx, -1, attributes)
+		decrement()
 	})
 }
 

@@ -49,9 +49,7 @@ func TestLeasesHeld(t *testing.T) {
 		held := func(want int) {
 			w.t.Helper()
 			synctest.Wait()
-			if line := fmt.Sprintf("solotick.lock.active_leases {lease} db.collection.name=shop %d", want); !slices.Contains(w.metrics(), line) {
-				w.t.Errorf("metrics %q, want %s", w.metrics(), line)
-			}
+			w.wantActive(want)
 		}
 		locks := w.process(w.client)
 		l := w.acquire(locks)
