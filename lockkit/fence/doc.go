@@ -26,7 +26,7 @@
 //     request.
 //   - Writes that bypass the guard are not checked.
 //   - All writers of a resource must use the same lock. Tokens from different locks are not
-//     comparable.
+//     comparable. A local run or another stage has a different lock, even under the same name.
 //   - If the mark is deleted, manually or by TTL, the next write succeeds with any token.
 //   - A token equal to the mark is accepted, so that a holder can write repeatedly and retry.
 //     The guard does not deduplicate those writes.
@@ -37,10 +37,11 @@
 // needs no extra request.
 //
 // For SQL, [Column] stores the mark in the guarded row and [Marks] stores it in a separate
-// table. Both use database/sql with your driver and are correct under READ COMMITTED.
+// table. Both use database/sql with your driver and are correct under READ COMMITTED. On MySQL,
+// only Column works, with the rules that it lists.
 //
 // For HTTP, clients call [SetToken] and [CheckResponse]. Servers use [Handler] with an
-// [SQLStore], or with a [MemoryStore] in tests.
+// [SQLStore], or with a [MemoryStore] in tests. Authentication must go outside the Handler.
 //
 // # Object stores
 //

@@ -2,6 +2,8 @@ package fence_test
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/subtle"
 	"errors"
 	"fmt"
 	"io"
@@ -28,13 +30,27 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, c.page)
 }
 
+// authenticate passes on only the requests that have the API key.
+func authenticate(key string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		given := r.Header.Get("Authorization")
+		if subtle.ConstantTimeCompare([]byte(given), []byte("Bearer "+key)) != 1 {
+			http.Error(w, "invalid API key", http.StatusUnauthorized)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
 // send makes a request to the cache. It checks for a stale token before it checks the status.
-func send(ctx context.Context, client *http.Client, method, url string, token int64, body string) (string, error) {
+func send(ctx context.Context, client *http.Client, key, method, url string, token int64, body string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}
+	r.Header.Set("Authorization", "Bearer "+key)
 	fence.SetToken(r, token)
+
 	resp, err := client.Do(r)
 	if err != nil {
 		return "", err
@@ -54,24 +70,33 @@ func send(ctx context.Context, client *http.Client, method, url string, token in
 // holder can then no longer change the page between the new holder's read and write.
 func ExampleHandler() {
 	ctx := context.Background()
-	server := httptest.NewServer(fence.Handler(&fence.MemoryStore{}, &cache{page: "page 1"}))
+	key := rand.Text()
+
+	// Authenticate first, so that a rejected caller cannot raise the mark.
+	fenced := fence.Handler(&fence.MemoryStore{}, &cache{page: "page 1"})
+	server := httptest.NewServer(authenticate(key, fenced))
 	defer server.Close()
+
 	url := server.URL + "/front"
 	const old, successor = 1796130790756, 1796130790757 // tokens of two leases
 
-	page, err := send(ctx, server.Client(), http.MethodGet, url, successor, "")
+	page, err := send(ctx, server.Client(), key, http.MethodGet, url, successor, "")
 	fmt.Println("successor reads:", page, err)
 
-	_, err = send(ctx, server.Client(), http.MethodPut, url, old, "outdated page")
+	_, err = send(ctx, server.Client(), "wrong key", http.MethodPut, url, successor+1000, "spam")
+	fmt.Println("unknown caller is rejected:", err != nil)
+
+	_, err = send(ctx, server.Client(), key, http.MethodPut, url, old, "outdated page")
 	fmt.Println("old holder is stale:", errors.Is(err, fence.ErrStale))
 	if stale, ok := errors.AsType[*fence.StaleError](err); ok {
 		fmt.Println("the highest token is", stale.Highest)
 	}
 
-	page, err = send(ctx, server.Client(), http.MethodPut, url, successor, page+", improved")
+	page, err = send(ctx, server.Client(), key, http.MethodPut, url, successor, page+", improved")
 	fmt.Println("successor writes:", page, err)
 	// Output:
 	// successor reads: page 1 <nil>
+	// unknown caller is rejected: true
 	// old holder is stale: true
 	// the highest token is 1796130790757
 	// successor writes: page 1, improved <nil>

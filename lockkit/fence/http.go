@@ -95,8 +95,13 @@ var tokenFormat = fmt.Sprintf("must be a single decimal integer from 1 to %d", i
 const DefaultMaxBody = 1 << 20
 
 // Handler passes a request to the next handler if the token in [Header] is at least the highest
-// token that the resource has seen. Every request needs a token. Handler reports failures with
-// these status codes:
+// token that the resource has seen.
+//
+// Authenticate and authorize requests before they reach Handler, as the example does. Handler
+// records a token even if the next handler responds with 401, so any caller that reaches it can
+// lock out the real holder with a high token.
+//
+// Every request needs a token. Handler reports failures with these status codes:
 //
 //	400  the header is missing, repeated or invalid
 //	412  the token is stale; the body and [Header] contain the highest token

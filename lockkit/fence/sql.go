@@ -22,7 +22,7 @@ import (
 //
 // The statement compares and writes under a row lock, so it needs no explicit transaction.
 // READ COMMITTED is sufficient: a statement that waits for the lock sees the newly committed
-// mark.
+// mark. In a transaction, a stalled holder keeps that lock; see [Marks.Raise] for the remedy.
 //
 // A token below 1 never changes an existing row. The condition does not apply to inserted
 // rows, so add CHECK (fence > 0) to the column.
@@ -30,6 +30,19 @@ import (
 // Deleting a row also deletes its mark. If you delete rows, use [Marks].
 //
 // Table and Name are not escaped. Use constants, and quote them if necessary.
+//
+// # MySQL
+//
+// On MySQL, Column guards an UPDATE if you follow three rules. They are tested on MariaDB 10.11
+// with go-sql-driver/mysql, and not on MySQL itself.
+//
+//   - Pass "?" to Set and Admits, and bind the token to each of the three placeholders.
+//   - Open a separate sql.DB with clientFoundRows=true, or Check fails after a repeated write.
+//     That option changes every statement's row count, which can break other code's deduplication.
+//   - End the query of Check with FOR UPDATE. Otherwise a transaction can read the mark from an
+//     older snapshot, and report a stale token as [ErrNotApplied].
+//
+// ON DUPLICATE KEY UPDATE is not supported, because Check would miss a rejected write.
 type Column struct {
 	// Table is the name or alias of the table in the statement. It is required for joins and ON
 	// CONFLICT clauses, and optional for a single-table UPDATE.
@@ -43,8 +56,8 @@ type Column struct {
 func (c Column) Set(token string) string { return c.Name + " = " + token }
 
 // Admits returns the parenthesized guard condition for a WHERE clause. See [Column.Set] for
-// the token argument. The condition uses the token twice, so the placeholder must be numbered.
-// Bind it to an integer, not a string.
+// the token argument. The condition uses the token twice, so "?" needs two arguments, while
+// a numbered placeholder needs one. Bind the token as an integer, not a string.
 func (c Column) Admits(token string) string {
 	name := c.Name
 	if c.Table != "" {
@@ -106,7 +119,8 @@ const DefaultTable = "fencing_marks"
 // writes in pages should use singleton.SQLPages instead.
 //
 // Marks requires INSERT ... ON CONFLICT and $1-style placeholders. It is tested on PostgreSQL
-// and SQLite. The zero value is ready to use and is safe for concurrent use.
+// and SQLite, and does not support MySQL. The zero value is ready to use and is safe for
+// concurrent use.
 type Marks struct {
 	Table string // defaults to DefaultTable; not escaped
 }
@@ -153,6 +167,7 @@ func (m Marks) Raise(ctx context.Context, tx *sql.Tx, resource string, token int
 // SQLStore is a [Store] that works across processes. For each guarded operation (an effect), it
 // begins an SQL transaction and stores the writer's token. The effect calls [Tx] to use that
 // transaction. If the effect fails, its changes are rolled back and only the token is committed.
+// Like [Marks], it does not support MySQL.
 //
 // Work outside the transaction is protected only while the database connection stays open. If
 // the connection is lost, another effect can start on the same resource.
