@@ -43,7 +43,7 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		}
 		l.module = module
 		l.seen = l.snapshot()
-		defer l.logSlow(fmt.Sprintf("building %s", count(len(found), "function")))()
+		defer l.logSlow(fmt.Sprintf("building %s; the first build can take a few minutes", count(len(found), "function")))()
 	}
 
 	built, broken, err := l.build(ctx, found)
