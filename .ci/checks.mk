@@ -92,6 +92,10 @@ RACE := $(shell CGO_ENABLED=1 go env CC >/dev/null 2>&1 && command -v $$(go env 
 test-postgres: ## test SQL fencing on PostgreSQL
 	.ci/with-postgres go -C integration test $(RACE) -tags postgres -run '^TestPostgres' -count=1 -parallel 8 ./sqlfence ./samples $(ARGS)
 
+.PHONY: test-mysql
+test-mysql: ## test the MySQL sample on MariaDB
+	.ci/with-mariadb go -C integration test $(RACE) -tags mysql -run '^TestMySQL' -count=1 ./samples $(ARGS)
+
 # Call Python directly: the venv's scripts hard-code the path of a clone that may be deleted.
 CFN_LINT := .cache/cfn-lint/bin/python3
 .cache/cfn-lint/installed: .ci/cfn-lint.txt
