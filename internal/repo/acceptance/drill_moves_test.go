@@ -3,12 +3,10 @@ package acceptance
 // This file follows docs/moves.md.
 
 import (
+	"cmp"
 	"regexp"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
@@ -43,6 +41,14 @@ var moveDrills = []drillPlan{
 		d.passTick()
 		d.rename(func() { d.f.Name = "digest" })
 	}},
+	{name: "rename-left-disabled", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
+		d.forgetsToEnable = true
+		d.rename(func() { d.f.Name = "digest" })
+	}},
+	{name: "rename-from-wrong-job", kinds: catchUpKinds, before: (*drill).deployUpstream, steps: func(d *drill) {
+		d.wrongSource = d.Job("import").Spec.Name
+		d.rename(func() { d.f.Name = "digest" })
+	}},
 	{name: "rename-already-deployed", kinds: catchUpKinds, steps: (*drill).recoverFromRename},
 	{name: "wrap-to-start", kinds: "wrap", keepsPause: true, steps: func(d *drill) {
 		d.rename(func() { d.f.Runtime = simulation.GoStart })
@@ -50,11 +56,10 @@ var moveDrills = []drillPlan{
 	{name: "start-to-wrap", kinds: "go", keepsPause: true, steps: func(d *drill) {
 		d.rename(func() { d.f.Runtime = simulation.GoWrap })
 	}},
-	{name: "after", kinds: adoptedKinds, before: (*drill).deployUpstream, steps: func(d *drill) {
-		if !d.isLong() {
-			d.convert(longSpec)
-		}
-		d.rename(d.followUpstream)
+	{name: "after", kinds: adoptedKinds, before: (*drill).deployUpstream, steps: (*drill).moveAfterUpstream},
+	{name: "after-left-disabled", kinds: adoptedKinds, before: (*drill).deployUpstream, steps: func(d *drill) {
+		d.forgetsToEnable = true
+		d.moveAfterUpstream()
 	}},
 	{name: "adopt-to-catch-up", kinds: catchUpKinds, before: (*drill).omitSolotick, steps: (*drill).recordWork},
 	{name: "bypass", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
@@ -131,6 +136,13 @@ func (d *drill) rename(edit func()) {
 	d.finishMove()
 }
 
+func (d *drill) moveAfterUpstream() {
+	if !d.isLong() {
+		d.convert(longSpec)
+	}
+	d.rename(d.followUpstream)
+}
+
 func (d *drill) renamePlainFunction(old simulation.Function) {
 	if lockItem(d.Installation, d.lock()) != nil {
 		d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
@@ -149,7 +161,7 @@ func (d *drill) copyProgress(old simulation.Function) {
 	d.do(s.next("pause", names))
 	before := d.readStatus(s.next("status", names))
 	d.wantStatus(before, d.data.lastDone(), true)
-	names["OLD_LOCK"] = before.Job
+	names["OLD_LOCK"] = cmp.Or(d.wrongSource, before.Job)
 
 	if old.Runtime != d.f.Runtime {
 		d.disable()
@@ -323,74 +335,4 @@ func (d *drill) leaveTemplate() {
 	d.f.Scheduler = true
 	d.f.Input = `{"tick":"<aws.scheduler.scheduled-time>"}`
 	d.convert(`{"policy":"skip_when_alive","maxAge":"6h","finishWithin":"1h"}`)
-}
-
-// tickOf returns the time in the event of a due time, as the function's log shows it.
-func (d *drill) tickOf(due time.Time) time.Time {
-	if d.f.Scheduler || d.inStack {
-		return due
-	}
-	return due.Add(d.RuleSecond)
-}
-
-func (d *drill) setLastTick(due time.Time) {
-	if !d.status().Done.Before(due) {
-		return
-	}
-
-	names := d.names()
-	names["LAST"] = utcText(d.tickOf(due))
-
-	skip := d.moveSection("Set the last completed tick").next("--skip", names)
-	if failure := d.try(skip, "appears to have crashed"); failure != "" {
-		d.do(quotedCommand(failure))
-		d.do(skip)
-	}
-	d.marked = due
-	d.try(quotedCommand(d.output), health.ErrNothingToClose.Error())
-}
-
-func (d *drill) finishMove() {
-	d.wait()
-	s := d.moveSection("Finish the move")
-	got := d.readStatus(s.next("status", d.names()))
-	if d.catchesUp() && !got.Done.Truncate(time.Minute).Equal(d.data.lastDone()) {
-		d.problem("before the job can run, status shows the tick %v, want %v", got.Done, d.data.lastDone())
-	}
-
-	if d.disabled {
-		d.disabled = false
-		d.deploy()
-		d.wait()
-	}
-
-	d.checkEarlierPause()
-	d.do(s.next("resume", d.names()))
-
-	lost := d.data.audit().lost
-	if d.catchesUp() {
-		lost = slices.DeleteFunc(lost, d.marked.Before)
-	}
-	rerun := s.next("run", d.names())
-	for len(lost) > 0 {
-		n := 1
-		for n < len(lost) && len(d.data.dues(lost[n-1], lost[n])) == 1 {
-			n++
-		}
-		d.do(strings.NewReplacer("START", utcText(lost[0]), "END", utcText(lost[n-1].Add(59*time.Second))).Replace(rerun))
-		lost = lost[n:]
-	}
-}
-
-// checkEarlierPause checks that a job that was paused before the procedure still does not run.
-func (d *drill) checkEarlierPause() {
-	if !d.wasPaused {
-		return
-	}
-
-	before := d.data.lastDone()
-	d.passTick()
-	if d.data.lastDone().After(before) {
-		d.problem("the job was paused before the procedure, but has run")
-	}
 }

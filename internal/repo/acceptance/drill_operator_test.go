@@ -179,6 +179,12 @@ func (d *drill) disable() {
 	d.wait()
 }
 
+func (d *drill) enable() {
+	d.disabled = false
+	d.deploy()
+	d.wait()
+}
+
 func (d *drill) disableTrigger() {
 	d.EditTrigger(d.f.Name, func(trigger accounttest.Object) { trigger["State"] = "DISABLED" })
 }

@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
@@ -83,6 +84,7 @@ func TestDrillResetRejectsChangedLockAndInvalidTick(t *testing.T) {
 		"resume":        {saved: paused, want: failed},
 		"higher token":  {later: lockkit.Item{"fence": attribute.Number(futureToken)}, want: failed},
 		"invalid tick":  {last: "LAST", want: "does not match format"},
+		"future tick":   {last: utcText(time.Now().Add(time.Hour)), want: "future tick"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

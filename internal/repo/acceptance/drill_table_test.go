@@ -25,19 +25,7 @@ import (
 )
 
 var tableDrills = []drillPlan{
-	{name: "repair", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
-		d.repair(d.lock(), "fence", d.tickOf(d.data.lastDone()))
-	}},
-	{name: "repair-tick", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
-		d.repair(d.lock(), "tick", d.tickOf(d.data.lastDone()))
-	}},
 	{name: "reset-between-ticks", kinds: adoptedKinds + stackKinds, steps: (*drill).resetBetweenTicks},
-	{name: "repair-after-crash", kinds: adoptedKinds, mayPage: true, steps: func(d *drill) {
-		last := d.tickOf(d.data.lastDone())
-		d.warned = append(d.warned, d.crash())
-		d.repair(d.lock(), "fence", last)
-	}},
-	{name: "repair-partition", kinds: "partitioned", mayPage: true, steps: func(d *drill) { d.repair(d.lock()+"#p01", "fence", time.Time{}) }},
 	{name: "raise-token", kinds: adoptedKinds, steps: (*drill).raiseLoweredTokens},
 	{name: "raise-token-after-crash", kinds: adoptedKinds, mayPage: true, steps: func(d *drill) {
 		d.crash()
@@ -83,25 +71,6 @@ func (d *drill) crash() time.Time {
 	return tick
 }
 
-// repair damages an attribute of a lock, and repairs the lock.
-func (d *drill) repair(lock, damaged string, last time.Time) {
-	done := d.status().Done.Truncate(time.Minute)
-	item := lockItem(d.Installation, lock)
-	item[damaged] = attribute.String("x")
-	d.Must(d.DB.Put("solotick", item))
-	d.wait()
-
-	d.resetLock(lock, last)
-	d.wantStatus(d.status(), done, d.wasPaused)
-	d.checkEarlierPause()
-	if d.wasPaused {
-		d.do("resume report")
-	}
-
-	d.passTick()
-	d.followWhy()
-}
-
 // resetSteps are the steps of "Reset a lock".
 type resetSteps struct {
 	save, find, overwrite string
@@ -135,6 +104,11 @@ func (d *drill) resetLock(lock string, last time.Time) {
 	saved := lockItem(d.Installation, lock)
 	d.editTable(steps.save)
 	d.wait()
+
+	if last.After(time.Now()) {
+		d.wantRejected(steps.overwriteWith(text), "future tick")
+		return
+	}
 	d.editTable(steps.overwriteWith(text), resetItem(saved, last))
 }
 
@@ -163,21 +137,21 @@ func (d *drill) resetBetweenTicks() {
 			d.editTable(overwrite, resetItem(saved, last))
 			return
 		}
-		d.wantFailedCondition(overwrite)
+		d.wantRejected(overwrite, "ConditionalCheckFailed")
 	}
 	d.problem("no attempt has reset the lock")
 }
 
-// wantFailedCondition runs a script that DynamoDB must reject, if the drill uses the AWS CLI.
-func (d *drill) wantFailedCondition(script string) {
+// wantRejected runs a script that must fail with a message, if the drill uses the AWS CLI.
+func (d *drill) wantRejected(script, message string) {
 	if !d.usesAWSCLI {
 		return
 	}
 
 	server := httptest.NewServer(d.DB)
 	defer server.Close()
-	if _, err := runAWSScript(d.T, server.URL, script); err == nil || !strings.Contains(err.Error(), "ConditionalCheckFailed") {
-		d.problem("got %v, want a failed condition", err)
+	if _, err := runAWSScript(d.T, server.URL, script); err == nil || !strings.Contains(err.Error(), message) {
+		d.problem("got %v, want %s", err, message)
 	}
 }
 

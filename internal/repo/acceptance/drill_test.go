@@ -65,6 +65,8 @@ const sampleDrills = `
 	to-long-after-miss/plain/nightly to-plain-in-mid-tick/long/nightly function-to-named/plain/frequent adopted-to-named/plain/paused
 	stack/stack/frequent region/plain/frequent region/long/paused template/stack/nightly
 	reset-between-ticks/go/frequent repair-tick/go/nightly repair/long/paused repair-after-crash/go/nightly raise-token-after-crash/partitioned/nightly
+	repair-early-tick/go/frequent repair-early-tick/plain/frequent repair-future-tick/stack/frequent repair-without-pause/long/frequent
+	rename-left-disabled/stack/frequent after-left-disabled/long/frequent rename-from-wrong-job/go/frequent
 	restore/go/frequent restore/plain/nightly restore-held-lock/long/nightly restore-empty/wrap/paused
 	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly
 	run-now/stack-long/frequent remove/go/nightly`
@@ -97,7 +99,7 @@ func TestDrills(t *testing.T) {
 // drillCases returns every drill, with the key PLAN/KIND/PACE.
 func drillCases() map[string]drill {
 	cases := map[string]drill{}
-	for _, plan := range slices.Concat(moveDrills, tableDrills, routineDrills) {
+	for _, plan := range slices.Concat(moveDrills, repairDrills, tableDrills, routineDrills) {
 		for kind := range strings.FieldsSeq(plan.kinds) {
 			for _, pace := range drillPaces {
 				if pace.wasPaused && !plan.keepsPause {
@@ -116,6 +118,7 @@ func TestDrillRepeatsWorkWithoutDecisiveStep(t *testing.T) {
 	slow.SkipIfRace(t)
 	for _, c := range []struct{ plan, omits string }{
 		{"restore", "--skip"}, {"rename-function", "--start-from"}, {"bypass", "--skip"}, {"adopt-to-catch-up", "disable"},
+		{"repair-early-tick", "pause"}, {"repair-without-pause", "concurrency"},
 	} {
 		t.Run(c.plan+" without "+c.omits, func(t *testing.T) {
 			t.Parallel()
@@ -160,6 +163,8 @@ type drill struct {
 	f                        simulation.Function // as at the next deployment
 	inStack                  bool
 	disabled                 bool        // deployments keep the job from running
+	forgetsToEnable          bool        // only the last check of a move reminds the operator
+	wrongSource              string      // the lock that the operator mistakes for OLD_LOCK
 	lockMustExist            bool        // the current step says to heed the warning about a missing lock
 	output                   string      // of the last step
 	ignoresSince             bool        // the job's handler processes only its tick
@@ -170,8 +175,8 @@ type drill struct {
 	problems                 []string
 }
 
-// play follows the plan, and then calls report.
-func (d *drill) play(t *testing.T, report func()) {
+// simulate deploys the job in a new simulation, and calls test.
+func (d *drill) simulate(t *testing.T, test func()) {
 	t.Helper()
 	d.f = drillKinds[d.kind]
 	d.f.Name = "report"
@@ -187,6 +192,14 @@ func (d *drill) play(t *testing.T, report func()) {
 			d.plan.before(d)
 		}
 		d.deploy()
+		test()
+	})
+}
+
+// play follows the plan, and then calls report.
+func (d *drill) play(t *testing.T, report func()) {
+	t.Helper()
+	d.simulate(t, func() {
 		d.Until(simulation.Night.Add(d.start))
 		if d.wasPaused {
 			d.do("pause report --reason earlier")
