@@ -87,8 +87,9 @@ func (s *Installation) PassTicks(f *Function, n int) {
 	s.Until(last.Add(15 * time.Minute))
 }
 
-// markActive also publishes the test's changes to the goroutines that run next.
+// markActive also deletes expired items, and publishes the test's changes to the goroutines that run next.
 func (s *Installation) markActive() {
+	s.deleteExpired()
 	s.Account.Edit(func() {})
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -57,6 +57,8 @@ func (s *Installation) sendToObserver(event []byte, delay time.Duration) {
 
 // serve invokes the observer once.
 func (s *Installation) serve(event []byte) error {
+	s.deleteExpired()
+
 	s.mu.Lock()
 	o, other := s.Observer, s.OtherObserver
 	s.mu.Unlock()

@@ -16,8 +16,6 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
@@ -100,7 +98,7 @@ func (p *Process) run(ctx context.Context, spec job.Spec, f Function, payload []
 	if f.Bypass {
 		return singleton.Result{}, f.Work(ctx, nil)
 	}
-	locks, err := lockkit.New(p.s.DB.Client(func(o *dynamodb.Options) { o.HTTPClient = p }), installation.Name)
+	locks, err := openLocks(p.s.DB.Client(func(o *dynamodb.Options) { o.HTTPClient = p }))
 	if err != nil {
 		return singleton.Result{}, err
 	}

@@ -91,7 +91,7 @@ func (s *Installation) stackJob(target string) (_ manifest.Job, found bool) {
 func (s *Installation) manifest() manifest.Manifest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	table := manifest.Table{Name: installation.Name, PartitionKey: "pk", SortKey: "sk"}
+	table := manifest.Table{Name: installation.Name, PartitionKey: "pk", SortKey: "sk", TTLAttribute: ttlAttribute}
 	return manifest.Manifest{Table: table, Bus: installation.Name, Jobs: slices.Clone(s.jobs)}
 }
 

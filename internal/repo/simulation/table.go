@@ -1,0 +1,55 @@
+package simulation
+
+import (
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+)
+
+const (
+	ttlAttribute = "expires"
+	// sweepEvery is how long an expired item can remain. A sweep reads the whole table, so it must be rare.
+	sweepEvery = 6 * time.Hour
+)
+
+// createTable creates and opens the installation's table.
+func (s *Installation) createTable() {
+	s.Helper()
+	s.client = s.DB.Client()
+	s.Must(dynamotest.CreateTable(s.ctx, s.client, installation.Name, "pk", "sk"))
+
+	_, err := s.client.UpdateTimeToLive(s.ctx, &dynamodb.UpdateTimeToLiveInput{
+		TableName:               new(installation.Name),
+		TimeToLiveSpecification: &types.TimeToLiveSpecification{AttributeName: new(ttlAttribute), Enabled: new(true)},
+	})
+	s.Must(err)
+
+	s.Locks, err = openLocks(s.client)
+	s.Must(err)
+
+	s.History, err = history.New(s.client, history.Config{Table: installation.Name, PartitionKey: "pk", SortKey: "sk", TTLAttribute: ttlAttribute})
+	s.Must(err)
+}
+
+func openLocks(client *dynamodb.Client) (*lockkit.LockTable, error) {
+	return lockkit.New(client, installation.Name, lockkit.WithTTL(ttlAttribute, 0))
+}
+
+// deleteExpired deletes the items whose TTL has passed, if a sweep is due. It runs before the test or the observer
+// acts. A timer would keep virtual time moving, and so hide a test's deadlock.
+func (s *Installation) deleteExpired() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.KeepExpired || time.Since(s.lastSweep) < sweepEvery {
+		return
+	}
+
+	s.lastSweep = time.Now()
+	s.DB.Expire(s.lastSweep)
+}
