@@ -105,7 +105,7 @@ func testAdoptedFunctionByName(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.want(exitOK, "why report --json --at "+due, `"reason": "completed"`)
-	w.want(exitFailed, "why report --at 2025-03-01T02:00:00Z", "solotick run report --tick 2025-03-01T02:00:00Z --force")
+	w.want(exitFailed, "why report --at 2025-03-01T02:00:00Z", "report tick 2025-03-01 02:00 UTC", "may have expired")
 	w.want(exitFailed, "run report --json --tick "+due, `"outcome":"duplicate"`)
 	w.want(exitOK, "check report", "held       lock-role   report", "held       least-role  report", "held       function    report")
 	w.wantCalls(1)

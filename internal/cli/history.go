@@ -51,7 +51,13 @@ run is not listed. "solotick status" always shows the last run.`, timeline.SortW
 				if len(jobs) > 1 && !t.json {
 					t.screen().Println(j.Spec.Name + ":")
 				}
-				return t.printHistory(cmd, client, j.Spec.Name, q, zone, j.Spec.FinishWithin > 0 && !invocations)
+
+				listing := &timeline.Listing{Job: j.Spec.Name, Query: q, Merge: j.Spec.FinishWithin > 0 && !invocations && !t.json}
+				err = t.printHistory(cmd, client, listing, zone)
+				if listing.Truncated { // on standard error, so that a pipe gets only entries
+					fmt.Fprintf(t.Err, "Older entries are omitted, because the limit is %d. To list them all, pass --limit 0.\n", limit)
+				}
+				return err
 			})
 		},
 	}
@@ -62,8 +68,9 @@ run is not listed. "solotick status" always shows the last run.`, timeline.SortW
 	return cmd
 }
 
-func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name string, q history.Query, zone *time.Location, merge bool) error {
-	entries := timeline.Entries(cmd.Context(), client, name, q)
+func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, listing *timeline.Listing, zone *time.Location) error {
+	name := listing.Job
+	entries := listing.Entries(cmd.Context(), client)
 	if t.json {
 		return show.JSONList(t.Out, "entries", entries, func(n int) map[string]any {
 			result := map[string]any{"job": name}
@@ -76,8 +83,7 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 		})
 	}
 
-	if merge {
-		entries = timeline.MergeContinuations(timeline.Entries(cmd.Context(), client, name, history.Query{From: q.From, To: q.To}), q.Limit)
+	if listing.Merge {
 		if s, err := client.Look(cmd.Context(), name); err == nil && health.LongTickUnfinished(s) { // The summary is optional, so ignore a failed read.
 			t.screen().Println(fmt.Sprintf("Tick %s is unfinished: %s.", show.Moment(s.Chain.Tick, zone), show.Chain(s, client.Now())))
 		}
@@ -87,6 +93,7 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 		return err
 	}
 
+	q := listing.Query
 	text := "No history for " + name
 	if !q.From.IsZero() {
 		text += " from " + show.Moment(q.From, zone)
@@ -95,5 +102,9 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 		text += " to " + show.Moment(q.To, zone)
 	}
 	t.screen().Println(strings.TrimSpace(text + ". " + client.Suggest.NoLock(client.Suggest.ForName(cmd.Context(), name))))
+
+	if retention := client.DescribeRetention(); retention != "" {
+		t.screen().Println(retention)
+	}
 	return nil
 }

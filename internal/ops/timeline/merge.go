@@ -16,16 +16,14 @@ import (
 // merged counts the invocations and finished partitions that were combined into one history entry.
 type merged struct{ invocations, partitionsDone int }
 
-// MergeContinuations combines the continued and completed runs of each tick into one entry. The
-// limit is the maximum number of resulting entries, and 0 means no limit. Failures and other
-// events remain separate. The entries must be ordered by tick, as [Entries] returns them.
-func MergeContinuations(entries iter.Seq2[Entry, error], limit int) iter.Seq2[Entry, error] {
+// MergeContinuations combines the continued and completed runs of each tick into one entry.
+// Failures and other events remain separate. The entries must be ordered by tick, newest first.
+func MergeContinuations(entries iter.Seq2[Entry, error]) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var tick []Entry
 		flush := func() bool {
 			for _, e := range tick {
-				limit-- // a limit of 0 becomes negative, and never ends the loop
-				if !yield(e, nil) || limit == 0 {
+				if !yield(e, nil) {
 					return false
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
 )
 
 func TestMergeContinuationsStopsAtLimit(t *testing.T) {
@@ -17,7 +18,8 @@ func TestMergeContinuationsStopsAtLimit(t *testing.T) {
 		}
 	}
 	count := 0
-	for range MergeContinuations(threeTicks, 1) {
+	listing := Listing{Query: history.Query{Limit: 1}}
+	for range listing.limit(MergeContinuations(threeTicks)) {
 		count++
 	}
 	if count != 1 {

@@ -82,7 +82,7 @@ func TestHistorySumsCountsOfTickAndOfEachRerun(t *testing.T) {
 		}
 	}
 	var out strings.Builder
-	if n, err := Print(show.Screen{To: &out}, MergeContinuations(newestFirst, 0), time.UTC); n != 3 || err != nil {
+	if n, err := Print(show.Screen{To: &out}, MergeContinuations(newestFirst), time.UTC); n != 3 || err != nil {
 		t.Fatal(n, err, &out)
 	}
 	rows := strings.Split(out.String(), "\n")[1:]

@@ -24,7 +24,8 @@ type Panel struct {
 	Steps        []Step   `json:"steps,omitempty"`
 	Unfinished   []string `json:"unfinished,omitempty"`
 	Status       []Field  `json:"status,omitempty"`
-	History      [][]Cell `json:"history,omitempty"` // the first row has the headings
+	History      [][]Cell `json:"history,omitempty"`     // the first row has the headings
+	HistoryNote  string   `json:"historyNote,omitempty"` // why the history may lack entries
 	HistoryError string   `json:"historyError,omitempty"`
 }
 
@@ -111,7 +112,7 @@ func readPanel(ctx context.Context, c *operator.Client, j catalog.Job, at string
 			panel.Status = append(panel.Status, Field{Name: names[i], Cell: cellOf(cell)})
 		}
 	}
-	panel.History, err = readHistory(ctx, c, j)
+	panel.History, panel.HistoryNote, err = readHistory(ctx, c, j)
 	if err != nil {
 		panel.HistoryError = text(err.Error())
 	}
@@ -133,12 +134,13 @@ func stepsOf(d why.Diagnosis, text func(string) string) (steps []Step) {
 	return steps
 }
 
-func readHistory(ctx context.Context, c *operator.Client, j catalog.Job) (table [][]Cell, _ error) {
-	entries := timeline.Entries(ctx, c, j.Spec.Name, history.Query{Limit: historyRows})
-	if j.Spec.FinishWithin > 0 {
-		entries = timeline.MergeContinuations(timeline.Entries(ctx, c, j.Spec.Name, history.Query{}), historyRows)
+func readHistory(ctx context.Context, c *operator.Client, j catalog.Job) (table [][]Cell, note string, _ error) {
+	listing := timeline.Listing{Job: j.Spec.Name, Query: history.Query{Limit: historyRows}, Merge: j.Spec.FinishWithin > 0}
+	rows, err := timeline.Rows(listing.Entries(ctx, c), operator.Zone(j))
+	if err != nil {
+		return nil, "", err
 	}
-	rows, err := timeline.Rows(entries, operator.Zone(j))
+
 	for _, row := range rows {
 		var cells []Cell
 		for _, cell := range row {
@@ -146,7 +148,11 @@ func readHistory(ctx context.Context, c *operator.Client, j catalog.Job) (table 
 		}
 		table = append(table, cells)
 	}
-	return table, err
+
+	if listing.Truncated {
+		return table, "Older entries are omitted. To list them all, run the history command with --limit 0.", nil
+	}
+	return table, c.DescribeRetention(), nil
 }
 
 func cellOf(c show.Cell) Cell {

@@ -63,6 +63,7 @@ type Ended struct {
 type recentRuns struct {
 	runs    []events.RunEnded // newest tick first
 	horizon time.Time         // the oldest tick that was read; zero if the history has no older tick
+	expiry  time.Time         // the runs of earlier ticks may have expired; zero if nothing expires
 	read    time.Time
 	token   int64
 	err     error
@@ -78,6 +79,10 @@ func (known recentRuns) updated(ctx context.Context, c *operator.Client, j statu
 	recent := recentRuns{token: j.Token, read: c.Now()}
 	if c.History == nil || j.Plain {
 		return recent
+	}
+
+	if retention := c.MinRetention(); retention > 0 {
+		recent.expiry = recent.read.Add(-retention)
 	}
 
 	ticks := map[int64]bool{}
@@ -182,7 +187,7 @@ func rowOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time, tex
 // ticksOf returns a job's recent ticks, newest first. For a job without ticks, it returns the recent runs.
 func ticksOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time) []webui.Tick {
 	_, report := s.Assessment()
-	strip := webui.Strip{CatchesUp: !j.Adopted()}
+	strip := webui.Strip{CatchesUp: !j.Adopted(), Expiry: recent.expiry}
 	strip.SetState(report, now)
 	oldestFirst := func(a, b events.RunEnded) int { return a.At.Compare(b.At) }
 	runs := slices.SortedStableFunc(slices.Values(recent.runs), oldestFirst)

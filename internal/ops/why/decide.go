@@ -37,6 +37,7 @@ const (
 	workLeft                           // the tick's entry of health.KindWorkLeft
 	skippedOnPurpose                   // an operator skipped the tick
 	neverDue                           // the tick may not have been on the schedule
+	historyExpired                     // the tick's runs may have expired
 )
 
 // A story is the result of the first stage.

@@ -115,13 +115,17 @@ func warnings(f *Facts) (notes []string) {
 			completions++
 		}
 		// The runs are newest first, so the second completion ends an earlier pass over the tick.
-		if completions > 1 || len(notes) == maxWarnings {
+		if completions > 1 {
 			break
 		}
 		note := "A run warned: " + errtext.Plain(run.Warning) + "."
 		if run.Warning != "" && !slices.Contains(notes, note) {
 			notes = append(notes, note)
 		}
+	}
+
+	if total := len(notes); total > maxWarnings {
+		return append(notes[:maxWarnings], fmt.Sprintf("These are the newest %d of %d warnings. The history's JSON output has the others.", maxWarnings, total))
 	}
 	return notes
 }

@@ -1,8 +1,10 @@
 package why
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -38,4 +40,19 @@ func TestWholeErrorOfPartitionIsShownDespiteLastFailureOfJob(t *testing.T) {
 			f.State.Partitions = []control.Partition{{State: control.State{Prev: &failed}}}
 		}, true},
 	})
+}
+
+func TestWarningsSayThatLimitHasCutThem(t *testing.T) {
+	for texts, cut := range map[string]bool{"a b c a": false, "a b c d": true} {
+		f := &Facts{}
+		for text := range strings.FieldsSeq(texts) {
+			f.Runs = append(f.Runs, events.RunEnded{Warning: text})
+		}
+
+		notes := warnings(f)
+
+		if strings.Contains(notes[len(notes)-1], "3 of 4") != cut {
+			t.Errorf("%s: got %q", texts, notes)
+		}
+	}
 }

@@ -39,6 +39,9 @@ func (s *Strip) tickWithoutRun(due time.Time) Tick {
 		return listedTick(s.unfinished[listed], due)
 	case closed:
 		t.Badge, t.Why = closedBy(closure)
+	case due.Before(s.Expiry) && t.Time <= s.done:
+		t.Badge = Badge{Kind: "other", Symbol: "?", Text: "unknown"}
+		t.Why = "No run of this tick is recorded, but its history may have expired."
 	case !overdue.IsZero() && !due.Before(overdue):
 		t.Badge.Kind = "warning"
 	}

@@ -28,6 +28,9 @@ type Manifest struct {
 	// Alerts is the name of the observer that publishes the jobs' alerts as events. It is empty
 	// unless the stack has shared monitoring.
 	Alerts string `json:"alerts,omitempty"`
+	// Retention is how long the history is kept. Only `solotick up` sets it, because the local
+	// retention depends on --speed.
+	Retention time.Duration `json:"retention,omitempty"`
 }
 
 // Table names the lock table and its attributes.

@@ -71,6 +71,7 @@
  * @property {string[]} [unfinished]
  * @property {(Cell & {name: string})[]} [status]
  * @property {Cell[][]} [history] the first row has the headings
+ * @property {string} [historyNote] why the history may lack entries
  * @property {string} [historyError]
  */
 

@@ -92,7 +92,7 @@ export class WhyPanel {
   /** @param {Explanation} explanation
    * @param {string} name
    * @param {string} at the selected tick, or "" */
-  show({ answer, steps = [], unfinished = [], status = [], history = [], historyError = "" }, name, at) {
+  show({ answer, steps = [], unfinished = [], status = [], history = [], historyNote = "", historyError = "" }, name, at) {
     const { body } = this;
     body.append(element("p", { className: "message" }, answer));
     for (const { text, command } of steps) {
@@ -117,6 +117,7 @@ export class WhyPanel {
     body.append(element("h3", {}, "History"));
     if (history.length > 1) body.append(element("table", {}, ...history.map((row, i) => element("tr", {}, ...row.map((c) => cell(i ? "td" : "th", c))))));
     else body.append(element("p", { className: historyError ? "error" : "nothing" }, historyError || "No runs are recorded."));
+    if (historyNote) body.append(element("p", { className: "nothing" }, historyNote));
   }
 }
 

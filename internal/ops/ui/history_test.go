@@ -1,0 +1,50 @@
+package ui_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/ops/ui"
+	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+func (p *site) wantHistory(entries int, note string) {
+	p.Helper()
+	w := httptest.NewRecorder()
+	p.handler.ServeHTTP(w, httptest.NewRequestWithContext(p.Context(), http.MethodGet, "http://127.0.0.1"+p.path+"job?name=report", nil))
+	var panel ui.Panel
+	p.Must(json.Unmarshal(w.Body.Bytes(), &panel))
+
+	if got := len(panel.History) - 1; got != entries {
+		p.Errorf("got %d entries, want %d", got, entries)
+	}
+	if !strings.Contains(panel.HistoryNote, note) {
+		p.Errorf("got the note %q, want %q", panel.HistoryNote, note)
+	}
+}
+
+func TestPanelSaysWhyHistoryLacksEntries(t *testing.T) {
+	simulation.Run(t, manual, func(s *simulation.Installation) {
+		s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
+		for hour := range time.Duration(21) {
+			s.Fire("report", simulation.Night.Add(hour*time.Hour))
+		}
+		s.Settle()
+		p := newSite(s)
+		p.watch(5 * time.Second)
+		p.wantHistory(20, "--limit 0")
+
+		s.Pass(91 * simulation.Day)
+		p.wantHistory(0, "90 days")
+
+		local := s.Account.Cloud.Manifest()
+		local.Retention = 3 * time.Hour
+		s.Account.Cloud.Manifest = func() manifest.Manifest { return local }
+		p.wantHistory(0, "after 3h")
+	})
+}

@@ -1,0 +1,98 @@
+package why
+
+import (
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// maxDeletionDelay is how long an expired item may remain. DynamoDB deletes it within a few days.
+const maxDeletionDelay = 7 * 24 * time.Hour
+
+// outlivedHistory reports whether a later tick has completed, and the tick is so old that its runs may have expired.
+func (f *Facts) outlivedHistory() bool {
+	return f.Retention > 0 && f.superseded() && f.Now.Sub(f.Tick) > f.Retention
+}
+
+// outcomeUnknown reports whether the tick's finding suggests lost work, although a run whose record has expired may
+// have done that work.
+func outcomeUnknown(f *Facts, s story) bool {
+	if s.tick.reason.Ran() || s.tick.reason == NotDue || s.says(neverDue) {
+		return false
+	}
+	return completionMayHaveExpired(f)
+}
+
+// completionMayHaveExpired reports whether an old tick may have completed, although no record shows that. It is
+// false if the ledger, the lock item, a dead letter or the history still shows that the tick's work is missing.
+func completionMayHaveExpired(f *Facts) bool {
+	if _, completed := f.completedRun(); completed || !f.outlivedHistory() {
+		return false
+	}
+
+	evidenceRemains := f.tickListed() || amongFirstTicks(f) || f.Letter != nil || historyShowsLoss(f)
+	return !evidenceRemains
+}
+
+// amongFirstTicks reports whether the ledger has the tick among those that a new job may have lost.
+func amongFirstTicks(f *Facts) bool {
+	span, found := f.Health.UntrackedSpan()
+	if found && !f.Tick.Before(span.First) && !f.Tick.After(span.Last) {
+		return true
+	}
+	return slices.ContainsFunc(f.Health.UnprovenTicks(), func(e health.Entry) bool { return e.Includes(f.Tick) })
+}
+
+// historyShowsLoss reports whether the history has a sign of lost work, and would also have any later completion.
+// The sign can outlive the completion, because DynamoDB deletes expired items in any order, and a frequent job's gaps
+// are kept longer than its runs.
+func historyShowsLoss(f *Facts) bool {
+	retention := f.Retention
+	if hasLongRetention(f) {
+		retention = history.Retention
+	}
+
+	unexpired := func(sign events.Detail) bool { return f.Now.Sub(sign.About().At) <= retention }
+	return slices.ContainsFunc(signsOfLoss(f), unexpired)
+}
+
+// hasLongRetention reports whether the history has a run that the short retention would have deleted by now.
+func hasLongRetention(f *Facts) bool {
+	return slices.ContainsFunc(f.Since, func(event events.Detail) bool {
+		run, isRun := event.(events.RunEnded)
+		return isRun && f.Now.Sub(run.At) > f.Retention+maxDeletionDelay
+	})
+}
+
+// signsOfLoss returns the attempts of a tick without a recorded completion, and the gap that includes the tick. It
+// omits duplicate and superseded deliveries, which a completed tick can also have.
+func signsOfLoss(f *Facts) (signs []events.Detail) {
+	for _, event := range f.Runs {
+		run, _ := event.(events.RunEnded)
+		if run.Outcome != string(singleton.Duplicate) && run.Outcome != string(singleton.Superseded) {
+			signs = append(signs, event)
+		}
+	}
+
+	if f.FailedRequest != nil && f.FailedRequest.Tick.Equal(f.Tick) {
+		signs = append(signs, *f.FailedRequest)
+	}
+	if gap := coverageOf(f).gap; gap != nil {
+		signs = append(signs, *gap)
+	}
+	return signs
+}
+
+// unknownOutcomeAdvice returns the advice for [outcomeUnknown]. It names no command, because most old ticks have
+// completed.
+func unknownOutcomeAdvice(s story) string {
+	const advice = "The tick's outcome is unknown, and a rerun could repeat its work. Check the job's own data to see whether that work was done."
+	if s.says(historyExpired) {
+		return advice
+	}
+	return "The record of a completed run may have expired. " + advice
+}
