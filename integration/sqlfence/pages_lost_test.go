@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -37,6 +38,14 @@ func (c counter) losing(first, next int) singletontest.Program {
 		first: func() { restores <- c.backUp() },
 		next:  func() { (<-restores)() },
 	})
+}
+
+// withFault returns the counter with new connections, which call fault at each step. Close its db.
+func (c counter) withFault(fault func(faultPoint) error) counter {
+	connector := &faultyDB{writer: make(chan struct{}, 1), fault: fault}
+	c.must(c.db.QueryRowContext(c.T.Context(), "SELECT file FROM pragma_database_list").Scan(&connector.file))
+	c.db = sql.OpenDB(connector)
+	return c
 }
 
 func wantLostCommits(t *testing.T, err error) {
@@ -144,6 +153,34 @@ func TestSQLPagesRejectsRetryWithinRunAfterLostPages(t *testing.T) {
 	})
 }
 
+// A failover breaks a page's connection, so only the cleanup after that page can notice the loss.
+func TestSQLPagesReportsPagesLostWithFailedPage(t *testing.T) {
+	withCounter(t, func(c counter) {
+		c.run(billing, 2)
+		restore := sync.OnceFunc(c.backUp())
+		failedOver := false
+		faulty := c.withFault(func(faultPoint) error {
+			if failedOver {
+				restore()
+			}
+			return nil
+		})
+		defer faulty.db.Close()
+
+		program := faulty.program(func(_ *singletontest.Process, n int) error {
+			failedOver = n == 5 // the lock item lacks the previous page, so the cleanup copies it
+			if failedOver {
+				return errConnection
+			}
+			return nil
+		})
+		wantLostCommits(c.T, c.Deliver(billing, program, singletontest.At(firstTick)).Err)
+
+		c.run(billing, -1)
+		c.wantWritten("0123456789")
+	})
+}
+
 // Each step of the run that repeats the lost pages fails in turn. That includes commits that are applied.
 func TestSQLPagesSurvivesFaultWhileRepeatingLostPages(t *testing.T) {
 	const steps = 12 // three for each transaction: the claim, its copy and two pages
@@ -156,16 +193,13 @@ func TestSQLPagesSurvivesFaultWhileRepeatingLostPages(t *testing.T) {
 				restore()
 
 				step := -1
-				connector := &faultyDB{writer: make(chan struct{}, 1), fault: func(faultPoint) error {
+				faulty := c.withFault(func(faultPoint) error {
 					step++
 					if step == failing {
 						return errConnection
 					}
 					return nil
-				}}
-				c.must(c.db.QueryRowContext(c.T.Context(), "SELECT file FROM pragma_database_list").Scan(&connector.file))
-				faulty := c
-				faulty.db = sql.OpenDB(connector)
+				})
 				defer faulty.db.Close()
 				c.want(singleton.Failed, faulty.failingAt(-1), singletontest.At(firstTick))
 

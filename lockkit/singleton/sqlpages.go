@@ -19,7 +19,8 @@ import (
 // they do, the cursor must be new and not zero; see [Pages] for its types. SQLPages stores the
 // cursor in the same transaction and commits it. The writes of each page are therefore applied
 // exactly once, even if a run crashes or stalls, or the response to a commit is lost. Any other
-// effect of the page function can repeat.
+// effect of the page function can repeat. Do not call SQLPages again after an error, because it
+// would restart from Run.Cursor and repeat this run's pages.
 //
 // The page function may return [RetryAfter], which rolls back its transaction. After a deadlock or a
 // serialization failure, SQLPages calls it up to four more times within about a second. That requires an
@@ -174,7 +175,9 @@ func (l *sqlLoop) runPages(ctx context.Context, page func(*sql.Tx) (cursor strin
 			// because the next run reads the database.
 			cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.run.plan.Spec.Reserve/4)
 			defer cancel()
-			_ = l.copyToLock(cleanup)
+			if copyErr := l.copyToLock(cleanup); errors.Is(copyErr, errLostCommits) && !errors.Is(err, errLostCommits) {
+				return errors.Join(err, copyErr)
+			}
 			return err
 		}
 
