@@ -32,6 +32,7 @@
 //
 // Other tests build releases from the Git history. They run the handlers and unit tests in the directory
 // python, which needs python3, and let a release finish the ticks that the current code has interrupted.
+// A release's calendar tests run against the current calendars of all three languages, which also needs Node.js.
 // With -short, each of those tests builds only the oldest and the newest release that it covers. The
 // recordings of all releases are always checked.
 //

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +105,12 @@ func alternateWith(t *testing.T, release string, current layer) {
 	t.Helper()
 	markSource := checkOut(t, release)
 	marking := buildLayer(t, release, markSource)
+
+	if slices.Contains(calendarReleases, release) {
+		t.Run("upgrade/calendar", func(t *testing.T) { finishCalendarUnder(t, marking, current) })
+		t.Run("downgrade/calendar", func(t *testing.T) { finishCalendarUnder(t, current, marking) })
+	}
+
 	for _, handler := range []string{"pages", "keys", "tokens"} {
 		for _, failing := range []string{"3", "publish"} {
 			name := handler + " fails at " + failing

@@ -138,7 +138,7 @@ func output(t *testing.T, dir, name string, args ...string) []byte {
 	cmd.Dir, cmd.Stderr = dir, t.Output()
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%s: %v", cmd, err)
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 	return out
 }

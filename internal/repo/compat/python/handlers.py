@@ -53,6 +53,12 @@ def tokens(event):
         step(event, "publish")
 
 
+def days(event):
+    calendar = solotick.Calendar(unit="day", time_zone="UTC", first="2026-11-28")
+    if calendar.each(solotick.current(), lambda day: step(event, day.key)):
+        step(event, "publish")
+
+
 def totals(event):
     """Adds one line to its partition's result for each item. The final step reports the number of lines."""
     run = solotick.current()
