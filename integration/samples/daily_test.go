@@ -21,10 +21,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-// reportDays has the body of the recipe's handler. The parameters replace the recipe's global names.
-func reportDays(ctx context.Context, run *solotick.Run, days period.Calendar, sendReport func(context.Context, period.Period, string) error) error {
+type reporter struct {
+	send func(ctx context.Context, day period.Period, idempotencyKey string) error
+}
+
+// reportDays has the body of the recipe's handler, after the line that creates the calendar.
+func (r reporter) reportDays(ctx context.Context, run *solotick.Run, days period.Calendar) error {
 	return days.Each(ctx, run, func(ctx context.Context, day period.Period) error {
-		return sendReport(ctx, day, "report/"+day.Key)
+		return r.send(ctx, day, "report/"+day.Key)
 	})
 }
 
@@ -53,14 +57,13 @@ func dailyProgram(story periods.Story, api *periods.Reports) singletontest.Progr
 	days := period.Calendar{Unit: period.Day, TimeZone: story.Zone, First: story.First}
 	return func(p *singletontest.Process) singleton.Work {
 		send := sender(p, api)
-		return func(ctx context.Context, run *solotick.Run) error {
-			return reportDays(ctx, run, days, func(ctx context.Context, day period.Period, key string) error { return send(ctx, day.Key, key) })
-		}
+		r := reporter{send: func(ctx context.Context, day period.Period, key string) error { return send(ctx, day.Key, key) }}
+		return func(ctx context.Context, run *solotick.Run) error { return r.reportDays(ctx, run, days) }
 	}
 }
 
 func TestDailyRecipeIsTheManuals(t *testing.T) {
-	_, body, _ := strings.Cut(readme.Block(t, root+"docs/recipes.md", "file: functions/report/main.go"), "*solotick.Run) error {\n")
+	_, body, _ := strings.Cut(readme.Block(t, root+"docs/recipes.md", "file: functions/report/main.go"), "First: r.firstDay}\n")
 	body, _, _ = strings.Cut(body, "\n}\n")
 	if body == "" || !strings.Contains(read(t, "daily_test.go"), body) {
 		t.Errorf("copy the recipe's handler to reportDays:\n%s", body)

@@ -19,18 +19,38 @@ func (u *user) followDailyRecipe() {
 	u.sh("solotick new report && cd report")
 
 	u.replace("jobs/report.go", `var Report .*`, readme.Block(u, page, "file: jobs/report.go"))
-	u.save("functions/report/main.go", readme.Block(u, page, "file: functions/report/main.go"))
+	handler := readme.Block(u, page, "file: functions/report/main.go")
+	u.save("functions/report/main.go", handler)
 
 	out := u.sh(readme.Block(u, page, "commands: three missed nights") + " 2>&1")
 	_, logs, _ := strings.Cut(out, "Job logs are in ")
 	logs, _, _ = strings.Cut(logs, "\n")
-	got := strings.Fields(u.sh(shell.Line("grep", "-o", "report/[0-9-]*", filepath.Join(logs, "report.log"))))
+	got := strings.Fields(u.sh(shell.Line("sed", "-n", `/"requestId"/s/.*"key":"\([^"]*\)".*/\1/p`, filepath.Join(logs, "report.log"))))
 	if want := "report/2026-06-01 report/2026-06-02 report/2026-06-03 report/2026-06-04 report/2026-06-05"; strings.Join(got, " ") != want {
-		u.Errorf("reported %v, want %s", got, want)
+		u.Errorf("the JSON lines with a request ID report %v, want %s", got, want)
 	}
 
-	u.replace("functions/report/main_test.go", `func Test.*`, `$0 days.First = "2029-12-31"`)
-	u.sh("go test ./...")
+	u.save("functions/report/main_test.go", readme.Block(u, page, "file: functions/report/main_test.go"))
+	u.checkRecipeTest(handler)
+}
+
+// checkRecipeTest verifies that the recipe's test sends no real report, and that it finds bugs in the handler.
+func (u *user) checkRecipeTest(handler string) {
+	const file = "functions/report/main.go"
+	if out := u.sh("go test -v ./..."); strings.Contains(out, "report sent") {
+		u.Error("the test called sendReport")
+	}
+
+	for bug, send := range map[string]string{
+		"a missing day":       `if run.Tick.Sub(day.End).Hours() > 24 { return nil }; $0`,
+		"a key with the tick": `return r.send(ctx, day, "report/"+day.Key+run.Tick.String())`,
+	} {
+		u.save(file, handler)
+		u.replace(file, `return r\.send.*`, send)
+		if out := u.sh("go test ./... | grep ', want ' || true"); !strings.Contains(out, "sent [report/") {
+			u.Errorf("the test did not find %s", bug)
+		}
+	}
 }
 
 // replace replaces the matches of a regular expression in a file of the project.
