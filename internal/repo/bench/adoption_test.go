@@ -24,6 +24,7 @@ const httpRequest = `{"version": "2.0", "routeKey": "GET /", "rawPath": "/", "he
 type adoption struct {
 	language       string
 	alone, adopted []string // commands
+	code           string   // the executable that contains solotick
 	withoutTLS     bool     // the function loads no root certificates
 }
 
@@ -48,16 +49,16 @@ func TestAdoption(t *testing.T) {
 	wrapper := build(t, "cmd/solotick-wrapper")
 	withLayer := func(language, variable string) adoption {
 		runtime := append(runtimeCommand(t, variable), "app.handler")
-		return adoption{language: language, alone: runtime, adopted: append([]string{wrapper}, runtime...)}
+		return adoption{language: language, alone: runtime, adopted: append(layerLauncher(wrapper), runtime...), code: wrapper}
 	}
 	goAlone := []string{build(t, "internal/repo/bench/nothing")}
 	goWrapped := []string{build(t, "internal/repo/bench/testdata/wrapped")}
 	for _, a := range []adoption{
 		withLayer("Python", "RUNTIME_PYTHON"),
 		withLayer("Node.js", "RUNTIME_NODEJS"),
-		{language: "Go", alone: goAlone, adopted: goWrapped},
+		{language: "Go", alone: goAlone, adopted: goWrapped, code: goWrapped[0]},
 		// A Go function that sends HTTPS requests loads the root certificates anyway.
-		{language: "Go (without root certificates)", alone: goAlone, adopted: goWrapped, withoutTLS: true},
+		{language: "Go (without root certificates)", alone: goAlone, adopted: goWrapped, code: goWrapped[0], withoutTLS: true},
 	} {
 		a.measure(t, root)
 	}
@@ -82,7 +83,7 @@ func (a adoption) measure(t *testing.T, root string) {
 	names, memory := []string{"alone", "adopted"}, map[string][]float64{}
 	cold := samples(scaled(50, 1), names, func(name string) time.Duration {
 		res := s.invoke(name, httpRequest)
-		memory[name] = append(memory[name], s.residentMiB(name, res.Environment))
+		memory[name] = append(memory[name], s.memoryMiB(name, res.Environment, residentKiB))
 		return s.stop(name, res) + res.Duration
 	})
 	warm := samples(scaled(1000, 3), names, func(name string) time.Duration { return s.invoke(name, httpRequest).Duration })
@@ -91,7 +92,7 @@ func (a adoption) measure(t *testing.T, root string) {
 	report(t, row{
 		goal: usage, what: "adopted " + a.language + " function, cold start with an HTTP request", verdict: control,
 		measured: fmt.Sprintf("%+.1f ms (%.1f ms without solotick), %+.1f MiB of code, %+.1f MiB of memory", adopted-alone, alone,
-			a.addedMiB(size(t, a.alone[0]), size(t, a.adopted[0])), a.addedMiB(median(memory["alone"]), median(memory["adopted"]))),
+			a.addedMiB(size(t, a.alone[0]), size(t, a.code)), a.addedMiB(median(memory["alone"]), median(memory["adopted"]))),
 	})
 	report(t, row{
 		goal: usage, what: "adopted " + a.language + " function, warm HTTP request", verdict: control,
@@ -111,14 +112,17 @@ func (s *service) pid(name, environment string) int {
 	return 0
 }
 
-var residentKiB = regexp.MustCompile(`VmRSS:\s*(\d+) kB`)
+var (
+	residentKiB = regexp.MustCompile(`VmRSS:\s*(\d+) kB`)
+	peakKiB     = regexp.MustCompile(`VmHWM:\s*(\d+) kB`)
+)
 
-// residentMiB returns the resident memory of an environment's first process.
-func (s *service) residentMiB(name, environment string) float64 {
+// memoryMiB returns the current or peak resident memory of an environment's first process.
+func (s *service) memoryMiB(name, environment string, field *regexp.Regexp) float64 {
 	s.t.Helper()
 	pid := s.pid(name, environment)
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	found := residentKiB.FindSubmatch(status)
+	found := field.FindSubmatch(status)
 	if found == nil {
 		s.t.Fatalf("read the memory of process %d: %v", pid, err)
 	}

@@ -47,7 +47,7 @@ func TestColdTickGo(t *testing.T) {
 // TestColdTickPython compares what the layer and Powertools idempotency add to a Python function.
 func TestColdTickPython(t *testing.T) {
 	python := runtimeCommand(t, "RUNTIME_PYTHON")
-	launcher := []string{"/bin/bash", "-c", `exec "$0" "$@"`, build(t, "cmd/solotick-wrapper")} // like the layer's script
+	launcher := layerLauncher(build(t, "cmd/solotick-wrapper"))
 	for _, app := range []struct {
 		module, what string
 		operations   []string
@@ -79,6 +79,11 @@ func TestColdTickPython(t *testing.T) {
 		report(t, row{goalColdPython, "  added by Powertools idempotency", "", powertools.String(), control})
 		report(t, row{goalColdPython, "  added by the layer", "both < Powertools", layer.String(), check(layer.wall < powertools.wall && layer.cpu < powertools.cpu)})
 	}
+}
+
+// layerLauncher returns a command that starts the wrapper through bash, as the layer's script does.
+func layerLauncher(wrapper string) []string {
+	return []string{"/bin/bash", "-c", `exec "$0" "$@"`, wrapper}
 }
 
 // coldCost is the time in milliseconds from the start of a function's process to its response.
