@@ -60,11 +60,19 @@ type Time struct {
 	// Within is the precision of a relative time such as "2h ago". The instant that the user
 	// meant may be up to this much later than First. Within is zero for absolute times.
 	Within time.Duration
+
+	otherZone bool // the day is not in [Options.Zone], so its date alone would mean another time
 }
 
 // String returns the shortest form that includes the UTC offset, or the date if t is a day.
+// A day in an [AmbiguousError] also has its time zone, unless that is the default.
 func (t Time) String() string {
+	zoneName := t.First.Location().String()
 	switch {
+	case t.otherZone && strings.Contains(zoneName, "/"): // unlike an offset, a name survives a clock change
+		return t.First.Format(time.DateOnly) + " " + zoneName
+	case t.otherZone:
+		return t.First.Format("2006-01-02 -07:00")
 	case t.Day:
 		return t.First.Format(time.DateOnly)
 	case t.First.Truncate(time.Minute).Equal(t.First):
@@ -131,6 +139,9 @@ func Parse(text string, o Options) (Time, error) {
 	case err != nil:
 		return Time{}, err
 	case len(times) > 1:
+		for i, t := range times {
+			times[i].otherZone = t.Day && t.First.Location() != o.Zone
+		}
 		return Time{}, &AmbiguousError{Text: text, Times: times}
 	}
 	return times[0], nil

@@ -272,7 +272,10 @@ func TestPrintedAgeRoundTrip(t *testing.T) {
 // Parse must accept each alternative that an AmbiguousError suggests, without reporting
 // another ambiguity.
 func FuzzParse(f *testing.F) {
-	for _, text := range []string{"2026-12-17 02:00 CET (01:00 UTC)", "yesterday 9:30 pm", "1h 30m ago", "01/02/2026 02:00 IST", "Thu Dec 17 01:00:00 UTC 2026", "in 2 days", "((", "9" + strings.Repeat("0", 400) + "d"} {
+	for _, text := range []string{
+		"2026-12-17 02:00 CET (01:00 UTC)", "yesterday 9:30 pm", "1h 30m ago", "01/02/2026 02:00 IST", "Thu Dec 17 01:00:00 UTC 2026", "in 2 days",
+		"01.01.0000 BST", "2026-01-01 BST", "01/02/2026 UTC", "01/02/2026 Asia/Tokyo", "01/02/1800 12:00", "((", "9" + strings.Repeat("0", 400) + "d",
+	} {
 		f.Add(text, int64(1_766_000_000), false)
 	}
 	zone := load(f, "Europe/Berlin")
@@ -284,6 +287,9 @@ func FuzzParse(f *testing.F) {
 		}
 		if ambiguous, is := err.(*AmbiguousError); is { //nolint:errorlint // it is never wrapped
 			for _, one := range ambiguous.Times {
+				if _, offset := one.First.Zone(); offset%60 != 0 { // RFC 3339 cannot express such a historical offset
+					continue
+				}
 				if again, err := Parse(one.String(), how); err != nil || !again.First.Equal(one.First) {
 					t.Errorf("%q: candidate %s parses as %s, %v", text, one, again.First, err)
 				}
