@@ -96,7 +96,11 @@ func (r Record) noticesOfMissed(o Observation, ranges []health.MissedTicks) []no
 			list = append(list, r.noticeOf(withMissedTicks, entry))
 		}
 	}
+
 	list[0].text = health.MissedText(ranges)
+	if o.Unfinished().Dropped {
+		list[0].text += "; more may be missed, because the list has exceeded a limit"
+	}
 	return list
 }
 

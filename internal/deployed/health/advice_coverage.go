@@ -19,4 +19,4 @@ func (r Report) MayHaveCoveredAfter(done time.Time) bool {
 }
 
 // ClaimsCoverage reports whether [Outage.Text] leaves ticks to the next run.
-func (o Outage) ClaimsCoverage() bool { return len(o.undone) > 0 && o.job.CatchesUp() }
+func (o Outage) ClaimsCoverage() bool { return o.hasUndone() && o.job.CatchesUp() }

@@ -17,37 +17,63 @@ const (
 func (o Outage) Text() string {
 	var parts []string
 	if len(o.undone) > 0 {
-		parts = append(parts, describeDue(o.undone, o.fate()))
+		parts = append(parts, describeDue(o.undone.unpack(), o.when()+", and "+o.fate()))
 	}
 	if len(o.unlocked) > 0 {
-		parts = append(parts, describeDue(o.unlocked, "during the bypass, and ran without the lock"))
+		parts = append(parts, describeDue(o.unlocked.unpack(), "during the bypass, and ran without the lock"))
+	}
+	if !o.firstOld.IsZero() {
+		parts = append(parts, o.describeOld())
 	}
 
 	return strings.Join(parts, "; ")
 }
 
-// fate says when the undone ticks were due, and what becomes of their work.
-func (o Outage) fate() string {
-	when := "while the trigger was off"
+// describeOld names the ticks that exceed [maxOutage]. They get no command, because it could repeat work.
+func (o Outage) describeOld() string {
+	span := formatTime(o.firstOld)
+	if o.lastOld.After(o.firstOld) {
+		span += " to " + formatTime(o.lastOld)
+	}
+	const format = "some ticks that were due %s are not counted, because they are over %.0f days old: %s"
+	text := fmt.Sprintf(format, o.when(), maxOutage.Hours()/24, span)
+
+	switch {
+	case !o.oldUndone:
+		return text
+	case !o.job.CatchesUp():
+		return text + "; check whether they need a run"
+	case len(o.undone) == 0: // otherwise the newer ticks have stated the same fate
+		return text + "; " + o.fate()
+	}
+	return text
+}
+
+// when says when the undone ticks were due.
+func (o Outage) when() string {
 	switch {
 	case o.Bypassed:
-		when = "around the time of the bypass"
+		return "around the time of the bypass"
 	case o.Mixed:
-		when += " or bypassed the lock"
+		return "while the trigger was off or bypassed the lock"
 	}
+	return "while the trigger was off"
+}
 
+// fate says what becomes of the undone ticks' work.
+func (o Outage) fate() string {
 	mayHaveLimit := o.job.Spec.CatchUp > 0 || o.job.Found == nil // a stack does not tell its observer
 	switch {
 	case !o.dropped.IsZero():
-		return when + ", and CatchUp drops the work up to " + formatTime(o.dropped)
+		return "CatchUp drops the work up to " + formatTime(o.dropped)
 	case o.job.CatchesUp() && mayHaveLimit:
-		return when + ", and the next run catches up as far as CatchUp allows"
+		return "the next run catches up as far as CatchUp allows"
 	case o.job.CatchesUp():
-		return when + ", and the next run catches up"
+		return "the next run catches up"
 	case o.Bypassed, o.Mixed:
-		return when + ", and may not have run"
+		return "may not have run"
 	}
-	return when + ", and did not complete"
+	return "did not complete"
 }
 
 // describeDue returns a phrase such as "2 ticks were due FATE: FIRST to LAST".
@@ -84,7 +110,7 @@ func (o Outage) Steps() []Step {
 
 // rangeSteps returns a command for each range of ticks.
 func (o Outage) rangeSteps() (steps []Step) {
-	ranges := o.undone.ranges()
+	ranges := o.undone.unpack().ranges()
 	for _, m := range ranges[:min(len(ranges), maxOutageRanges)] {
 		steps = append(steps, o.runStep(o.warnings(m), m.remedy()))
 	}
@@ -93,13 +119,14 @@ func (o Outage) rangeSteps() (steps []Step) {
 
 // tickSteps returns a command for each tick, because a range would select the ticks of the new schedule.
 func (o Outage) tickSteps() (steps []Step) {
-	text := o.warnings(MissedTicks{Count: min(len(o.undone), maxOutageTicks)})
-	if len(o.undone) > maxOutageTicks {
+	ticks := o.undone.unpack()
+	text := o.warnings(MissedTicks{Count: min(len(ticks), maxOutageTicks)})
+	if len(ticks) > maxOutageTicks {
 		const format = "These commands run only the first %d ticks of the earlier schedule, %s. Run the others in the same way. "
 		text = fmt.Sprintf(format, maxOutageTicks, strings.TrimSpace(o.Replaced)) + text
 	}
 
-	for _, m := range o.undone[:min(len(o.undone), maxOutageTicks)] {
+	for _, m := range ticks[:min(len(ticks), maxOutageTicks)] {
 		steps = append(steps, o.runStep(text, Remedy{Action: ForceTick, First: m.due, Last: m.due}))
 		text = "Likewise:"
 	}

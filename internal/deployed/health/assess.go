@@ -59,12 +59,13 @@ type Report struct {
 	freed     time.Time       // see [Report.FreedQuery]
 	failures  []history.Entry // see [Report.FailureQuery]
 
-	ledger       ledger
-	missed       tickList      // all missed ticks, including closed ones
+	ledger       ledger        // without its expanded ticks
+	lastRecorded time.Time     // the ledger's newest missed tick, or zero
+	missed       packedTicks   // all missed ticks, including closed ones
 	missedRanges []MissedTicks // the missed ticks that are not closed
 	past         pastRuns
 
-	unproven      tickList // see [Report.UnprovenTicks]; it includes closed ticks
+	unproven      packedTicks // see [Report.UnprovenTicks]; it includes closed ticks
 	listsUnproven bool
 
 	job     catalog.Job

@@ -17,7 +17,7 @@ import (
 // The queries start a minute before the oldest unrecorded tick. If the schedule was disabled or has changed,
 // they start at the last completed tick instead, but look back no further than [MissedRetention].
 func (r Report) CheckQueries() []history.Query {
-	ticks := r.unrecordedTicks(&r.ledger)
+	ticks := r.unrecordedTicks(r.ledger.times, r.lastRecorded)
 	if len(ticks) == 0 {
 		return nil
 	}
@@ -34,23 +34,20 @@ func (r Report) CheckQueries() []history.Query {
 // unrecordedTicks returns the missed ticks that a check must add to the ledger: uncompleted ticks that are too
 // old for a retry, and newer than all recorded ticks. They come from the schedule and from the last failed run.
 // It returns nil if the observer does not track the job's missed ticks.
-func (r Report) unrecordedTicks(l *ledger) tickList {
+func (r Report) unrecordedTicks(times *timetable, lastRecorded time.Time) tickList {
 	if !r.TracksMissed() {
 		return nil
 	}
-	ticks := r.outstandingTicks(l.times)
-	if failed, found := r.failedTick(l.times); found {
+	ticks := r.outstandingTicks(times)
+	if failed, found := r.failedTick(times); found {
 		unlisted := ticks.indexCoveredBy(r.lastEndedRun().Tick) < 0
 		tooOldForRetry := !failed.due.After(r.retryCutoff())
 		if unlisted && tooOldForRetry {
 			ticks = ticks.with(failed)
 		}
 	}
-	if len(l.ticks) == 0 {
-		return ticks
-	}
-	newestRecorded := l.ticks[len(l.ticks)-1].due
-	alreadyRecorded := func(m missedTick) bool { return !m.due.After(newestRecorded.Add(m.times.earlyMargin())) }
+
+	alreadyRecorded := func(m missedTick) bool { return !m.due.After(lastRecorded.Add(m.times.earlyMargin())) }
 	return slices.DeleteFunc(ticks, alreadyRecorded)
 }
 
@@ -63,7 +60,7 @@ func (r Report) Checked(stored EncodedLedger, entries []history.Entry) EncodedLe
 	}
 	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
 	l.applyLock(r.Lock, r.watched, r.Done, r.at)
-	if ticks := r.unrecordedTicks(&l); len(ticks) > 0 {
+	if ticks := r.unrecordedTicks(l.times, l.ticks.lastDue()); len(ticks) > 0 {
 		// A tick that is not on the schedule counts only if the history shows that a trigger delivered it.
 		offSchedule := func(m missedTick) bool { return !l.times.explains(m.due) }
 		ticks = slices.DeleteFunc(ticks, offSchedule)

@@ -49,6 +49,14 @@ func (l tickList) lastIndexUpTo(at time.Time) int {
 	return i - 1
 }
 
+// lastDue returns the newest due time, or zero.
+func (l tickList) lastDue() time.Time {
+	if len(l) == 0 {
+		return time.Time{}
+	}
+	return l[len(l)-1].due
+}
+
 // indexCoveredBy returns the index of the due time that a tick belongs to, or -1. On an hourly cron schedule, any
 // tick from 10:00 to 10:59 covers the due time 10:00.
 func (l tickList) indexCoveredBy(tick time.Time) int {

@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/overdue"
 )
 
-// maxOutage limits how far back an outage names its ticks. It equals the history's retention.
+// maxOutage limits how far back an outage counts its ticks. It equals the history's retention.
 const maxOutage = 90 * 24 * time.Hour
 
 // An Outage is a period in which a job's trigger was off or bypassed the lock. The list of unfinished work omits
@@ -35,9 +35,13 @@ type Outage struct {
 	Pending bool
 
 	job      catalog.Job
-	unlocked tickList  // the due times that ran without the lock
-	undone   tickList  // the other due times that no run has completed
-	dropped  time.Time // CatchUp drops the work up to this time; zero if it drops none
+	unlocked packedTicks // the due times that ran without the lock
+	undone   packedTicks // the other due times that no run has completed
+	dropped  time.Time   // CatchUp drops the work up to this time; zero if it drops none
+
+	// The due times from firstOld to lastOld exceed maxOutage, so no record shows whether an operator has run them.
+	firstOld, lastOld time.Time
+	oldUndone         bool // they are not known to have run without the lock
 
 	mayHaveRun  bool
 	mayNotBeDue bool // another schedule may have applied at one of the due times
@@ -45,7 +49,7 @@ type Outage struct {
 
 // OutageQueries returns the history that [Report.OutageTicks] needs, or nil if no tick was due in the outage.
 func (r Report) OutageQueries(o Outage) []history.Query {
-	ticks := r.dueInOutage(o)
+	ticks := r.outagePeriod(o).ticks()
 	if len(ticks) == 0 {
 		return nil
 	}
@@ -61,11 +65,11 @@ func (r Report) outageEnd(o Outage) time.Time {
 	return r.changed
 }
 
-// dueInOutage returns the due times from the start of an outage to its end.
-func (r Report) dueInOutage(o Outage) tickList {
+// outagePeriod returns the period from the start of an outage to its end.
+func (r Report) outagePeriod(o Outage) duePeriod {
 	known := cmp.Or(o.Done, r.watched.Tracked)
 	if known.IsZero() { // the job may not have existed at earlier due times
-		return nil
+		return duePeriod{}
 	}
 
 	fingerprint := cmp.Or(o.Replaced, r.job.Entry().Fingerprint())
@@ -75,9 +79,9 @@ func (r Report) dueInOutage(o Outage) tickList {
 	if r.job.CatchesUp() && !r.leftGapAfter(after) { // a completed tick has covered all earlier ones
 		after = latest(after, r.Done)
 	}
-	after = latest(after.Add(times.earlyMargin()), r.trackedSince(o), r.at.Add(-maxOutage))
+	after = latest(after.Add(times.earlyMargin()), r.trackedSince(o))
 
-	return times.between(after, r.outageEnd(o))
+	return duePeriod{times: times, after: after, end: r.outageEnd(o), cutoff: r.at.Add(-maxOutage)}
 }
 
 // trackedSince returns a time from which the outage's schedule is known to have applied. An edit of an enabled trigger
@@ -96,7 +100,17 @@ func (r Report) OutageTicks(o Outage, entries []history.Entry) Outage {
 	o.job = r.job
 	end := r.outageEnd(o)
 	edited := o.Replaced != ""
-	ticks := r.unlistedInOutage(o, entries)
+
+	missed := r.missed.unpack()
+	listedOrClosed := func(m missedTick) bool {
+		_, closed := r.Closures.Of(m.due)
+		return closed || missed.indexOfSameDue(m) >= 0
+	}
+	ticks := slices.DeleteFunc(r.uncompletedInOutage(o, entries), listedOrClosed)
+
+	accountedFor := func(m missedTick) bool { return listedOrClosed(m) || m.times.covers(r.Done, m.due) }
+	o.firstOld, o.lastOld = r.outagePeriod(o).omitted(accountedFor)
+	o.oldUndone = !o.firstOld.IsZero() && !r.ranUnlocked(o, o.firstOld)
 
 	switch {
 	case edited: // the alert cannot wait, because the next check no longer knows this schedule
@@ -104,33 +118,35 @@ func (r Report) OutageTicks(o Outage, entries []history.Entry) Outage {
 	case len(ticks) > 0:
 		o.Through = ticks[len(ticks)-1].due
 		o.Pending = r.at.Sub(o.Through) < r.job.Window+missedDelay
+	default:
+		o.Through = o.lastOld
 	}
 
 	for _, m := range ticks {
 		if r.ranUnlocked(o, m.due) {
-			o.unlocked = append(o.unlocked, m)
+			o.unlocked = o.unlocked.with(m)
 		} else {
-			o.undone = append(o.undone, m)
+			o.undone = o.undone.with(m)
 		}
+	}
+	if o.hasUndone() && r.job.CatchesUp() && !o.Bypassed {
+		o.dropped = r.droppedThrough(o)
 	}
 	if len(o.undone) == 0 {
 		return o
 	}
 
-	first, last := o.undone[0].due, o.undone[len(o.undone)-1].due
+	first, last := o.undone[0].first.due, o.undone.lastDueUpTo(end)
 	sincePreviousCheck := end.Sub(last) < overdue.Every+r.job.Window
 	// The lock item proves nothing about a tick before its completed tick, or about a run without the lock.
 	o.mayHaveRun = o.Bypassed || o.Mixed || sincePreviousCheck || r.Done.After(first) || r.job.Deployed.After(first)
 	o.mayNotBeDue = (edited && sincePreviousCheck) || r.suggestsUnseenEdit(o)
-	if r.job.CatchesUp() && !o.Bypassed {
-		o.dropped = r.droppedThrough(o)
-	}
 
 	return o
 }
 
-// unlistedInOutage returns the due times of an outage that are not completed, running, listed or closed.
-func (r Report) unlistedInOutage(o Outage, entries []history.Entry) tickList {
+// uncompletedInOutage returns the due times of an outage that are neither completed nor running.
+func (r Report) uncompletedInOutage(o Outage, entries []history.Entry) tickList {
 	ran := []time.Time{r.Done}
 	if run := r.Lock.Run; run != nil {
 		ran = append(ran, cmp.Or(run.Tick, run.Started))
@@ -146,7 +162,7 @@ func (r Report) unlistedInOutage(o Outage, entries []history.Entry) tickList {
 		}
 	}
 
-	ticks := r.dueInOutage(o)
+	ticks := r.outagePeriod(o).ticks()
 	for _, tick := range ran {
 		delivered := !slices.ContainsFunc(manual, tick.Equal)
 		if delivered && r.isOfNewSchedule(o, tick) { // the outage's schedule had ended by then
@@ -156,10 +172,7 @@ func (r Report) unlistedInOutage(o Outage, entries []history.Entry) tickList {
 		}
 	}
 
-	return slices.DeleteFunc(ticks, func(m missedTick) bool {
-		_, closed := r.Closures.Of(m.due)
-		return closed || r.missed.indexOfSameDue(m) >= 0
-	})
+	return ticks
 }
 
 // isOfNewSchedule reports whether a trigger that was edited and restored since the previous check delivered a tick.
@@ -185,7 +198,7 @@ func (r Report) ranUnlocked(o Outage, due time.Time) bool {
 // suggestsUnseenEdit reports whether the outage's schedule seems not to have applied from its start. An edit does not
 // end an outage if an earlier release made that check, or if the check could not read the job.
 func (r Report) suggestsUnseenEdit(o Outage) bool {
-	first := o.undone[0]
+	first := o.undone[0].first
 	if !o.Done.IsZero() && !first.times.explains(o.Done) {
 		return true
 	}
@@ -218,7 +231,7 @@ func (r Report) droppedThrough(o Outage) time.Time {
 
 	limit := r.job.Spec.CatchUp
 	covered := r.Done
-	if r.Lock.CursorTick.Before(o.undone[0].due) { // a tick from before the outage finishes first
+	if r.Lock.CursorTick.Before(o.firstUndone()) { // a tick from before the outage finishes first
 		covered = latest(covered, r.Lock.CursorTick)
 	}
 	if limit == 0 || next.Sub(covered) <= limit {
@@ -229,12 +242,22 @@ func (r Report) droppedThrough(o Outage) time.Time {
 }
 
 // HasTicks reports whether an alert has any tick of the outage to name.
-func (o Outage) HasTicks() bool { return len(o.undone)+len(o.unlocked) > 0 }
+func (o Outage) HasTicks() bool { return len(o.undone)+len(o.unlocked) > 0 || !o.firstOld.IsZero() }
+
+func (o Outage) hasUndone() bool { return len(o.undone) > 0 || o.oldUndone }
+
+// firstUndone returns the oldest due time that is not known to have run. It requires [Outage.hasUndone].
+func (o Outage) firstUndone() time.Time {
+	if o.oldUndone {
+		return o.firstOld
+	}
+	return o.undone[0].first.due
+}
 
 // Lost reports whether the outage has ticks whose work no run is known to do.
 func (o Outage) Lost() bool {
 	if o.job.CatchesUp() {
 		return !o.dropped.IsZero()
 	}
-	return len(o.undone) > 0
+	return o.hasUndone()
 }

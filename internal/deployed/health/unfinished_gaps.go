@@ -106,7 +106,7 @@ func (r Report) listedAsMissed(g control.Gap) bool {
 	if !r.TracksMissed() || r.ledger.hasCopy(g) {
 		return false
 	}
-	hasMissed := slices.ContainsFunc(r.missed, func(m missedTick) bool { return inGap(g, m.due) })
+	hasMissed := inGap(g, r.missed.lastDueUpTo(g.To))
 	hasRerun := slices.ContainsFunc(r.ledger.Completed, func(ms int64) bool { return inGap(g, fromMilli(ms)) })
 	return hasMissed || hasRerun
 }

@@ -123,21 +123,23 @@ func (r Report) TracksMissed() bool { return tracksTicks(r.watched) }
 // sources: the ledger, the due times after the last completed tick, and the last run if it failed.
 // The job has no missed ticks unless the observer tracks them.
 func (r Report) withLedger(stored EncodedLedger) Report {
-	r.ledger = readLedger(stored, r.watched, r.job.HasRule(), r.at)
+	l := readLedger(stored, r.watched, r.job.HasRule(), r.at)
+	r.ledger = l
+	r.ledger.ticks = nil
+	r.ledger.unproven = nil
+	r.lastRecorded = l.ticks.lastDue()
 	r.MissedPending = false
 	r.missed = nil
 	if !r.TracksMissed() {
 		return r.withRanges()
 	}
 
-	l := r.ledger // a copy, so that r.ledger keeps only the stored ticks
-	l.ticks = slices.Clone(l.ticks)
 	l.recordFirstTicks(r.watched, r.delivered, r.at)
 
 	// Update the recorded ticks from the lock item, and withhold those that may only be late.
 	l.restoreSkipped(r.Lock, r.watched, r.at)
 	awaitsEvent := l.applyLock(r.Lock, r.watched, r.Done, r.at)
-	r.unproven = l.unprovenTicks()
+	r.unproven = l.unprovenTicks().pack()
 	recorded := len(l.ticks)
 	l.ticks = slices.DeleteFunc(l.ticks, r.mayBeLate)
 	withheld := len(l.ticks) < recorded
@@ -146,6 +148,7 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 	// Add the due times after the last completed tick, and the tick of a failed last run.
 	if !r.Done.IsZero() { // without a completed tick, the lock item proves no missed tick
 		l.add(r.outstandingTicks(l.times))
+		l.noteOmitted(r.outstandingPeriod(l.times), r.at)
 	}
 	if failed, found := r.failedTick(l.times); found {
 		listed := l.ticks.indexCoveredBy(r.lastEndedRun().Tick) >= 0
@@ -154,7 +157,8 @@ func (r Report) withLedger(stored EncodedLedger) Report {
 		}
 	}
 
-	r.missed = l.ticks
+	r.missed = l.ticks.pack()
+	r.ledger.Dropped = l.Dropped
 	return r.withRanges()
 }
 
@@ -170,15 +174,15 @@ func (r Report) mayBeLate(m missedTick) bool {
 // withRanges joins the missed ticks that are not closed into ranges. missedRanges has all of them. Missed
 // omits the current ticks, which the job reports as overdue or failing instead.
 func (r Report) withRanges() Report {
-	ticks := r.withoutClosed(r.missed)
+	ticks := r.withoutClosed(r.missed.unpack())
 	r.missedRanges = r.rangesOf(ticks)
 	r.Missed = r.rangesOf(slices.DeleteFunc(ticks, r.isCurrent))
 	return r
 }
 
-// withoutClosed returns a copy of the ticks, except those that an operator has closed.
+// withoutClosed removes the ticks that an operator has closed. It reuses the list's array.
 func (r Report) withoutClosed(ticks tickList) tickList {
-	return slices.DeleteFunc(slices.Clone(ticks), func(m missedTick) bool {
+	return slices.DeleteFunc(ticks, func(m missedTick) bool {
 		_, closed := r.Closures.Of(m.due)
 		return closed
 	})
@@ -221,16 +225,8 @@ func (r Report) retryCutoff() time.Time { return r.at.Add(-max(r.job.RetryWindow
 // outstandingTicks returns the due times after the last completed tick that have used up their retries. The lock
 // item proves that they are not completed. A tick has a cause only if it was due before a pause ended, or if
 // the last run failed for it.
-//
-// The result is nil if the schedule is disabled, or is a rate that has delivered no tick since it changed,
-// because only a delivered tick shows when a rate is due.
 func (r Report) outstandingTicks(times *timetable) tickList {
-	phaseUnknown := times.every > 0 && !r.delivered.After(r.watched.Changed)
-	if r.Disabled || phaseUnknown {
-		return nil
-	}
-	after := latest(r.Done.Add(times.earlyMargin()), trackedSince(r.watched), r.at.Add(-MissedRetention))
-	ticks := times.from(r.delivered).between(after, untilEnd(r.job, r.retryCutoff()))
+	ticks := r.outstandingPeriod(times).ticks()
 	for i, m := range ticks {
 		pausedNow := r.Paused && m.due.After(r.Lock.Paused.At.Add(-time.Minute))
 		beforeResume := !m.due.After(pauseEnd(r.watched))
@@ -246,6 +242,22 @@ func (r Report) outstandingTicks(times *timetable) tickList {
 	return ticks
 }
 
+// outstandingPeriod returns the period of [Report.outstandingTicks]. It is zero if the schedule is disabled, or is
+// a rate that has delivered no tick since it changed, because only a delivered tick shows when a rate is due.
+func (r Report) outstandingPeriod(times *timetable) duePeriod {
+	phaseUnknown := times.every > 0 && !r.delivered.After(r.watched.Changed)
+	if r.Disabled || phaseUnknown {
+		return duePeriod{}
+	}
+
+	return duePeriod{
+		times:  times.from(r.delivered),
+		after:  latest(r.Done.Add(times.earlyMargin()), trackedSince(r.watched)),
+		end:    untilEnd(r.job, r.retryCutoff()),
+		cutoff: r.at.Add(-MissedRetention),
+	}
+}
+
 // unlistedBefore returns the due times that precede a range, and follow every completed, listed or closed
 // tick. The result is zero if there are none.
 //
@@ -256,9 +268,7 @@ func (r Report) unlistedBefore(m MissedTicks) MissedTicks {
 	before := m.First.Add(-time.Second)
 	// The result starts after all completed, untracked, listed and closed ticks.
 	after := latest(r.Done.Add(times.earlyMargin()), trackedSince(r.watched), r.Since, r.at.Add(-MissedRetention))
-	if i := r.missed.lastIndexUpTo(before); i >= 0 {
-		after = latest(after, r.missed[i].due.Add(times.earlyMargin()))
-	}
+	after = latest(after, r.missed.lastDueUpTo(before).Add(times.earlyMargin()))
 	for _, c := range r.Closures {
 		if c.Last.Before(m.First) {
 			after = latest(after, c.Last)

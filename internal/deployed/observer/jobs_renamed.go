@@ -59,8 +59,10 @@ func (o *Observer) abandonedWork(ctx context.Context, old catalog.Job, lock cont
 	old.Ends = cmp.Or(delivered, lock.Tick, time.Unix(0, 0)) // a later due time may have run under the new lock
 	in := health.Input{Job: old, Lock: lock, Watched: watched, Delivered: delivered, Now: time.Now()}
 	in.Evidence = o.Records.ReadForCheck(ctx, in)
+	list := health.Assess(in).Unfinished()
+
 	var texts []string
-	for _, e := range health.Assess(in).Unfinished().Entries {
+	for _, e := range list.Entries {
 		if !e.Level.Unhealthy() || e.Ran || e.Remedy.Action == health.ResumeTick {
 			continue
 		}
@@ -72,11 +74,14 @@ func (o *Observer) abandonedWork(ctx context.Context, old catalog.Job, lock cont
 			reruns = append(reruns, health.Step{Text: e.Missed.String() + ":", Args: append([]string{"run", newName}, e.Remedy.Flags()...)})
 		}
 	}
+
 	if len(texts) > 0 {
 		clause = "work is unfinished: " + strings.Join(texts, "; ") + "; "
 	}
 	if cmp.Or(watchedErr, deliveredErr, in.Evidence.MissedUnread) != nil {
 		clause += "its missed ticks could not be read; "
+	} else if list.Incomplete {
+		clause += "more work may be unfinished than this alert lists; "
 	}
 	return clause, reruns
 }

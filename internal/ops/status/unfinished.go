@@ -1,8 +1,8 @@
 package status
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -101,8 +101,9 @@ func inline(c show.Cell) string {
 // label for each kind of unfinished work that the job's state does not show.
 func (j Status) unfinishedSummary() (suffix show.Cell) {
 	var seen []health.Kind
-	for _, entry := range j.health.Unfinished().Entries {
-		if label := j.kindSummary(entry); label != "" && !slices.Contains(seen, entry.Kind) {
+	list := j.health.Unfinished()
+	for _, entry := range list.All() {
+		if label := j.kindSummary(entry, list.Dropped); label != "" && !slices.Contains(seen, entry.Kind) {
 			seen = append(seen, entry.Kind)
 			suffix.Text += "; " + label
 			suffix.Highlight = suffix.Highlight || entry.Level != health.Healthy
@@ -112,19 +113,24 @@ func (j Status) unfinishedSummary() (suffix show.Cell) {
 }
 
 // kindSummary returns the label for e's kind of work, as in "gap" or "2 missed ticks". A count includes all of
-// the job's entries of that kind, and not only e.
+// the job's entries of that kind, and not only e. It is a lower bound if a limit has dropped entries.
 //
 // It returns "" for the job's current problem (KindUnfinished), which its state already shows, and for an entry
 // of missed ticks if their count is zero.
-func (j Status) kindSummary(e health.Entry) string {
+func (j Status) kindSummary(e health.Entry, dropped bool) string {
 	missed, _ := health.CountMissed(j.Missed)
+	count := strconv.Itoa(missed)
+	if dropped {
+		count = "at least " + count
+	}
+
 	switch {
 	case e.Kind == health.KindUnfinished, e.Kind == health.KindMissed && missed == 0:
 		return ""
 	case e.Kind == health.KindMissed && missed == 1:
-		return "1 missed tick"
+		return count + " missed tick"
 	case e.Kind == health.KindMissed:
-		return fmt.Sprintf("%d missed ticks", missed)
+		return count + " missed ticks"
 	case e.Kind == health.KindSkippedItems && len(j.Skipped) > 0:
 		return "skipped " + show.SkipCount(j.Skipped)
 	case e.Kind == health.KindGap:

@@ -1,0 +1,43 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/repo/seed"
+)
+
+func TestPackedTicksKeepAllEvidence(t *testing.T) {
+	rng := seed.Rand(t)
+	m := missedTick{due: ledgerStart}
+	changes := []func(){
+		func() { m.due = m.due.Add(time.Duration(rng.IntN(100)) * time.Second) },
+		func() { m.cause = []string{"", CauseFailed, CausePaused}[rng.IntN(3)] },
+		func() { m.times = &timetable{} },
+		func() { m.passed = m.due },
+		func() { m.blocked = !m.blocked },
+		func() { m.waived = !m.waived },
+		func() { m.retryMissing = !m.retryMissing },
+	}
+
+	var ticks tickList
+	for range 200 {
+		packed := ticks.pack()
+		if got := packed.unpack(); !slices.Equal(got, ticks) {
+			t.Fatalf("packed %v, but unpacked %v", ticks, got)
+		}
+
+		at := minuteAt(rng.IntN(len(ticks) + 1))
+		want := ticks[:ticks.lastIndexUpTo(at)+1].lastDue()
+		if got := packed.lastDueUpTo(at); !got.Equal(want) {
+			t.Fatalf("the last due time up to %s is %s, want %s", at, got, want)
+		}
+
+		changes[rng.IntN(len(changes))]()
+		for range rng.IntN(5) {
+			m.due = m.due.Add(time.Minute)
+			ticks = append(ticks, m)
+		}
+	}
+}
