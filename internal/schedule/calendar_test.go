@@ -37,6 +37,7 @@ func list(t *rapid.T, name string, first, last int, special ...part) (string, fu
 		return rapid.SampledFrom([]part{
 			{"*", func(time.Time, int) bool { return true }},
 			{fmt.Sprint("*/", step), func(_ time.Time, v int) bool { return (v-first)%step == 0 }},
+			{fmt.Sprint("/", step), func(_ time.Time, v int) bool { return (v-first)%step == 0 }},
 			{fmt.Sprint(from), func(_ time.Time, v int) bool { return v == from }},
 			{fmt.Sprint(from, "/", step), between(last, step)},
 			{fmt.Sprint(from, "-", to), between(to, 1)},
@@ -137,6 +138,14 @@ func TestNextMatchesBruteForceSearch(t *testing.T) {
 	})
 }
 
+func TestOnlyValidStepCanOmitItsStart(t *testing.T) {
+	for item, valid := range map[string]bool{"/10": true, "5,/30": true, "/": false, "//10": false, "/60": false, "-5/10": false, "5,": false} {
+		if _, err := Parse("cron("+item+" * * * ? *)", ""); (err == nil) != valid {
+			t.Errorf("%q: got the error %v, want valid = %t", item, err, valid)
+		}
+	}
+}
+
 func TestLongestBoundsAllIntervals(t *testing.T) {
 	for _, c := range []struct {
 		expression, zone string
@@ -184,7 +193,10 @@ func TestLongestBoundsAllIntervals(t *testing.T) {
 
 // Parse never panics, and a parsed schedule yields increasing times.
 func FuzzParse(f *testing.F) {
-	for _, expression := range []string{"cron(0/5 20-2 ? * MON-FRI *)", "cron(0 0 L-3 2 ? 2027/3)", "cron(0 0 31W * ? *)", "cron(0 9 ? * FRI#5 *)", "rate(5 minutes)", "at(2027-03-28T02:30)"} {
+	for _, expression := range []string{
+		"cron(/10 * * * ? *)", "cron(5,/30 /1 /2 /3 ? /4)", "cron(/ /0 ? * //2 *)",
+		"cron(0/5 20-2 ? * MON-FRI *)", "cron(0 0 L-3 2 ? 2027/3)", "cron(0 0 31W * ? *)", "cron(0 9 ? * FRI#5 *)", "rate(5 minutes)", "at(2027-03-28T02:30)",
+	} {
 		f.Add(expression, "Europe/Berlin", int64(1.8e9))
 	}
 	f.Fuzz(func(t *testing.T, expression, zone string, seconds int64) {

@@ -42,9 +42,12 @@ func (f field) values(list string) ([]int, error) {
 	return slices.Compact(all), nil
 }
 
-// item parses a value, a range or "*", with an optional step.
+// item parses a value, a range or "*", with an optional step. Like EventBridge, it reads /10 as */10.
 func (f field) item(text string) ([]int, error) {
 	span, steps, stepped := strings.Cut(text, "/")
+	if stepped && span == "" {
+		span = "*"
+	}
 	from, to, ranged := strings.Cut(span, "-")
 
 	first := f.min

@@ -17,8 +17,8 @@ func TestParseMatchesEventBridge(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(string(raw)), "\n")[1:]
-	if len(lines) != 103 {
-		t.Fatalf("the table has %d cases, want 103", len(lines))
+	if len(lines) != 105 {
+		t.Fatalf("the table has %d cases, want 105", len(lines))
 	}
 	for _, line := range lines {
 		c := strings.Split(line, "\t")
