@@ -16,6 +16,8 @@ import (
 )
 
 func main() {
+	limitMemory(os.Getenv)
+
 	if name := os.Getenv("AWS_LAMBDA_FUNCTION_NAME"); installation.CanaryOf(name) != "" {
 		lambda.Start(wrapped.Handler(name))
 		return

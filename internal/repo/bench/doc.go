@@ -22,11 +22,12 @@
 //   - Two killed partitions are invoked again within the observer's check interval plus the lease
 //     duration.
 //   - The observer monitors 5,000 jobs after three checks, and reads each lock at every later check.
+//   - The observer needs under 220 MiB for 30 one-minute functions that have been paused for 35 days.
 //
 // Request counts, takeover time and billed wait use virtual time, with 10 to 30 ms per
 // request and clocks up to 15 ms apart. Contention, renewal of many leases, the wrapper, cold
-// ticks and SQL pages use real time and need an idle machine. Size and memory have no goal.
-// Cold ticks and the cost of adoption are measured only on Linux.
+// ticks and SQL pages use real time and need an idle machine.
+// Cold ticks, the cost of adoption and the observer's memory are measured only on Linux.
 //
 // A cold tick lasts from the start of a function's process to its response to a scheduled event.
 // The function reaches the DynamoDB and EventBridge emulators over TLS, with a round trip of 5 ms,
@@ -44,6 +45,7 @@
 //
 // The fleet runs the real observer on virtual time, with AWS's default quotas, 75 ms per request to
 // the control plane and 5 ms per request to DynamoDB. It does not measure the observer's CPU time.
+// The observer's memory is the peak resident size of its executable during three full checks.
 //
 // Every measurement uses the default options unless its line names an option.
 //
