@@ -127,7 +127,7 @@ func TestWhySuggestsRunDueForTickWithoutRecord(t *testing.T) {
 }
 
 func testWhySuggestsRunDueForTickWithoutRecord(t *testing.T) {
-	newNightlyReport(t).want(exitFailed, "why report --at 2025-03-02T02:00:00Z", "outage of the lock table", "  solotick run --due\n")
+	newNightlyReport(t).want(exitFailed, "why report --at yesterday", "outage of the lock table", "  solotick run --due\n")
 }
 
 func TestPauseWarnsOfLambdaErrors(t *testing.T) { inVirtualTime(t, testPauseWarnsOfLambdaErrors) }

@@ -87,10 +87,11 @@ func TestResumeOfAdoptedFunctionPromisesNoCatchUp(t *testing.T) {
 func testResumeOfAdoptedFunctionPromisesNoCatchUp(t *testing.T) {
 	local := newWorld(t)
 	local.Manifest.Jobs[0].Function += trigger.LocalAlias
+	recentTick := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly) + "T02:00:00Z"
 	check := func(w *world) {
 		w.want(exitOK, "pause report --reason test")
 		w.want(exitOK, "resume report", "will not run automatically", "only if the handler reads the event's time")
-		w.want(exitFailed, "why report --at 2025-03-02T02:00:00Z", "only if the handler reads the event's time")
+		w.want(exitFailed, "why report --at "+recentTick, "only if the handler reads the event's time")
 		w.omits("will cover")
 	}
 	check(local)

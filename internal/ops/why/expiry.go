@@ -13,9 +13,12 @@ import (
 // maxDeletionDelay is how long an expired item may remain. DynamoDB deletes it within a few days.
 const maxDeletionDelay = 7 * 24 * time.Hour
 
-// outlivedHistory reports whether a later tick has completed, and the tick is so old that its runs may have expired.
+// outlivedHistory reports whether the tick is so old that its runs may have expired, and the lock item cannot say
+// whether it completed. Either a later tick has completed, or the lock may be new, as after a rename or a deletion.
 func (f *Facts) outlivedHistory() bool {
-	return f.Retention > 0 && f.superseded() && f.Now.Sub(f.Tick) > f.Retention
+	old := f.Retention > 0 && f.Now.Sub(f.Tick) > f.Retention
+	mayPredateLock := f.State.Tick.IsZero() && f.Due && !f.Latest
+	return old && (f.superseded() || mayPredateLock)
 }
 
 // outcomeUnknown reports whether the tick's finding suggests lost work, although a run whose record has expired may
@@ -24,7 +27,9 @@ func outcomeUnknown(f *Facts, s story) bool {
 	if s.tick.reason.Ran() || s.tick.reason == NotDue || s.says(neverDue) {
 		return false
 	}
-	return completionMayHaveExpired(f)
+
+	getsRun := f.superseded() || s.tick.next.runs()
+	return getsRun && completionMayHaveExpired(f)
 }
 
 // completionMayHaveExpired reports whether an old tick may have completed, although no record shows that. It is
@@ -85,6 +90,12 @@ func signsOfLoss(f *Facts) (signs []events.Detail) {
 		signs = append(signs, *gap)
 	}
 	return signs
+}
+
+// mentionExpiry sets the text for an old tick without a recorded run.
+func (found *finding) mentionExpiry(f *Facts) {
+	found.text = f.jobAndTick() + " has no recorded run, but its history may have expired."
+	found.says |= historyExpired
 }
 
 // unknownOutcomeAdvice returns the advice for [outcomeUnknown]. It names no command, because most old ticks have

@@ -36,6 +36,21 @@ func TestRerunOfPassedTickDependsOnRetention(t *testing.T) {
 	}
 }
 
+func TestOldTickOfLockWithoutCompletionIsRunOnlyIfItIsLatest(t *testing.T) {
+	for _, latest := range []bool{false, true} {
+		f := facts()
+		f.Retention = time.Minute
+		f.State.Tick = time.Time{}
+		f.Latest = latest
+
+		d := why.Decide(f)
+
+		if offered := d.Command.String() != ""; offered != latest {
+			t.Errorf("latest %t: got %s %s %s", latest, d.Text, d.Next, d.Command)
+		}
+	}
+}
+
 func TestOldTickKeepsItsRunIfNoLaterTickHasCompleted(t *testing.T) {
 	f := facts()
 	f.Retention = time.Minute

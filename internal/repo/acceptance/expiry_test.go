@@ -146,6 +146,27 @@ func TestWhyOffersNoRerunOfExpiredTickWithinCatchUp(t *testing.T) {
 	})
 }
 
+func TestWhyOffersNoRerunOfExpiredTickIfLockIsNew(t *testing.T) {
+	for _, change := range []func(agingJob, *simulation.Function){
+		agingJob.DeleteLock,
+		func(a agingJob, f *simulation.Function) {
+			a.DeleteTrigger(f.Name)
+			a.Account.Rule("renamed", f.Schedule, f.Name, "")
+		},
+	} {
+		simulateAging(t, false, func(a agingJob) {
+			f := a.Deploy(&simulation.Function{Name: "bill", Schedule: simulation.Monthly})
+			a.deliverMonths("bill", 6)
+
+			change(a, f)
+			a.Pass(time.Hour)
+			a.Must(a.Check())
+
+			a.wantNoRerun(exitFailed, monthlyTick(1), mayHaveExpired)
+		})
+	}
+}
+
 func TestIgnoredRunOfExpiredTickIsNoReasonForRerun(t *testing.T) {
 	simulateAging(t, false, func(a agingJob) {
 		a.Deploy(&simulation.Function{Name: "bill", Schedule: simulation.Monthly})
