@@ -242,12 +242,7 @@ func (y *year) followAdvice(j *yearJob) {
 }
 
 func (y *year) firstRemedy(j *yearJob) (remedy adviceStep, found bool) {
-	var why struct {
-		Next, Command string
-		Also          []adviceStep
-	}
-	y.JSON(&why, "why", j.function.Name)
-	steps := append([]adviceStep{{Text: why.Next, Command: why.Command}}, why.Also...)
+	steps := stepsOfWhy(y.Installation, j.function.Name)
 	i := slices.IndexFunc(steps, adviceStep.isRemedy)
 	if i < 0 {
 		return adviceStep{}, false

@@ -95,9 +95,11 @@ type yearJob struct {
 }
 
 type yearTick struct {
-	due     time.Time
-	effects int  // how often the tick's work was done
-	excused bool // the work may remain undone
+	due      time.Time
+	effects  int  // how often the tick's work was done
+	excused  bool // the work may remain undone
+	unusual  bool // the job was stopped or had a fault
+	bypassed bool // the function ran without the lock
 }
 
 func (j *yearJob) isLong() bool  { return j.function.Spec == yearLongSpec }
@@ -164,7 +166,7 @@ func (j *yearJob) recordDue(due time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	stopped := j.triggerOff || j.paused || j.retired
-	j.ticks = append(j.ticks, &yearTick{due: due, excused: stopped && j.isPlain()})
+	j.ticks = append(j.ticks, &yearTick{due: due, excused: stopped && j.isPlain(), unusual: stopped || j.fault != nil, bypassed: j.bypassed})
 }
 
 // ticksWith returns the due times of the ticks that match.

@@ -23,7 +23,7 @@ const (
 // TestYear simulates a year of 30 functions with deployments, renames, pauses and a fault every four days. An
 // operator responds to each page, and runs the remedies of why. The test fails if a fault does not page, if a page
 // is false, if a remedy fails, if a tick is lost or repeated, if an incident outlasts the repair of its trigger, or
-// if an incident is open at the end.
+// if an incident is open at the end. The history expires, and why must not offer to repeat a completed tick of any age.
 //
 // To save CPU time, full checks run mainly around changes and faults, so the test can miss a false page.
 // TEST_SEED selects the year. With -short, the test ends after 48 days.
@@ -49,12 +49,15 @@ func TestYear(t *testing.T) {
 		y.planFaults()
 		y.planChanges()
 		y.planDisruptions()
+		y.planUnfinishedWork()
 		y.checkFor(yearStep)
 		for now := y.start; now.Before(y.end); now = now.Add(yearStep) {
 			y.step(now)
 		}
 		y.auditTicks()
 		y.auditPages()
+		y.auditExpiry()
+		y.auditReruns()
 	})
 }
 
