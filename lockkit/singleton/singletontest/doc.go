@@ -1,6 +1,10 @@
 // Package singletontest tests singleton jobs on virtual time, with an in-memory DynamoDB and
 // fault injection.
 //
+// Only the DynamoDB client from [Process.Client] is simulated, and the handler can run many times
+// with a false clock. Any other client reaches its real service, with your shell's variables and
+// credentials. Before you run a test, give the handler a fake for each database, API and AWS client.
+//
 //	// Build the handler as main does, but with the simulated process's client.
 //	func program(p *singletontest.Process) singleton.Work {
 //		return reporter{db: p.Client(), table: "reports"}.work
@@ -29,8 +33,9 @@
 // # Virtual time
 //
 // Tests run in a [testing/synctest] bubble that starts at midnight UTC on 2000-01-01. Sleeps
-// take no real time, and each delivery waits until its tick is due. Real sockets cannot be
-// used. Do not call Run, Test or CrashEverywhere from inside another bubble.
+// take no real time, and each delivery waits until its tick is due. The bubble does not block
+// network access, and an open connection can stop virtual time. Do not call Run, Test or
+// CrashEverywhere from inside another bubble.
 //
 // A handler must use the context that it receives. A context, channel, timer or client from
 // outside the bubble can block virtual time, or crash the test binary with "close of synctest

@@ -16,8 +16,8 @@ import (
 func Example_forcedRerun() { //nolint:testableexamples // needs a *testing.T, so TestExample runs it
 	t := yourTest
 	spec := job.Spec{Name: "report", FinishWithin: 6 * time.Hour}
-	days := period.Calendar{Unit: period.Day, TimeZone: "UTC", First: "2030-01-01"}
-	night := func(day int) time.Time { return time.Date(2030, 1, day, 4, 0, 0, 0, time.UTC) }
+	days := period.Calendar{Unit: period.Day, TimeZone: "UTC", First: "2001-01-01"}
+	night := func(day int) time.Time { return time.Date(2001, 1, day, 4, 0, 0, 0, time.UTC) }
 
 	var reported []string
 	program := func(*singletontest.Process) singleton.Work {
@@ -38,7 +38,7 @@ func Example_forcedRerun() { //nolint:testableexamples // needs a *testing.T, so
 		w.Finish(spec, program, events.Tick{Time: night(4), Since: night(3), Force: true})
 	})
 
-	want := []string{"2030-01-01", "2030-01-02", "2030-01-03", "2030-01-04", "2030-01-05", "2030-01-03"}
+	want := []string{"2001-01-01", "2001-01-02", "2001-01-03", "2001-01-04", "2001-01-05", "2001-01-03"}
 	if !slices.Equal(reported, want) {
 		t.Errorf("reported %v, want %v", reported, want)
 	}

@@ -50,7 +50,7 @@ func Example() {
 		w.Put("shop", quotaWith("7"))
 	})
 
-	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+	noon := time.Date(2001, 1, 1, 12, 0, 0, 0, time.UTC)
 	got := singletontest.Run(t, spec, program, singletontest.At(noon), setup)
 	if got.Result.Outcome != singleton.Completed {
 		t.Fatal(got)

@@ -259,6 +259,6 @@ const slowAfter = 30 * time.Second
 // blocked test would end with only the stack traces of Go's test timeout.
 func warnIfSlow(to io.Writer, name string, after time.Duration) (end func() bool) {
 	return time.AfterFunc(after, func() {
-		fmt.Fprintf(to, "singletontest: test %s has taken %s of real time. A handler may be blocking virtual time by waiting on something outside the synctest bubble, such as the outer t.Context(). Use the context passed to the handler.\n", name, after)
+		fmt.Fprintf(to, "singletontest: test %s has taken %s of real time. A handler may be blocking virtual time by waiting on something outside the synctest bubble, such as a network connection or the outer t.Context(). Give the handler fake clients, and use the context that it receives.\n", name, after)
 	}).Stop
 }
