@@ -245,7 +245,7 @@ func (p *Playground) findProcess(is func(lambda.Environment) bool) (env lambda.E
 
 // manifest returns the manifest of the local stack.
 func (p *Playground) manifest() manifest.Manifest {
-	m := manifest.Manifest{Table: manifest.Table{Name: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute}, Bus: bus}
+	m := manifest.Manifest{Table: manifest.Table{Name: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute}, Bus: bus, Retention: p.retention()}
 	for _, j := range p.jobs().current {
 		spec := j.Spec
 		name := j.function

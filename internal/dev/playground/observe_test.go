@@ -26,7 +26,7 @@ func TestHistoryExpires(t *testing.T) {
 	for _, c := range []struct {
 		after time.Duration
 		kept  int
-	}{{p.retention() - time.Minute, 1}, {p.retention() + time.Minute, 0}} {
+	}{{p.manifest().Retention - time.Minute, 1}, {p.manifest().Retention + time.Minute, 0}} {
 		p.Endpoint.Memory().Expire(now.Add(c.after))
 		if entries, err := p.history.List(t.Context(), "job", history.Query{}); err != nil || len(entries) != c.kept {
 			t.Errorf("after %s: %d entries, %v, want %d", c.after, len(entries), err, c.kept)

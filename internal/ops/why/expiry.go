@@ -2,22 +2,17 @@ package why
 
 import (
 	"slices"
-	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
-
-// maxDeletionDelay is how long an expired item may remain. DynamoDB deletes it within a few days.
-const maxDeletionDelay = 7 * 24 * time.Hour
 
 // outlivedHistory reports whether the tick is so old that its runs may have expired, and the lock item cannot say
 // whether it completed. Either a later tick has completed, or the lock may be new, as after a rename or a deletion.
 func (f *Facts) outlivedHistory() bool {
 	old := f.Retention > 0 && f.Now.Sub(f.Tick) > f.Retention
-	mayPredateLock := f.State.Tick.IsZero() && f.Due && !f.Latest
+	mayPredateLock := f.State.Tick.IsZero() && f.Due && !f.Latest && len(f.Runs) == 0
 	return old && (f.superseded() || mayPredateLock)
 }
 
@@ -53,24 +48,11 @@ func amongFirstTicks(f *Facts) bool {
 }
 
 // historyShowsLoss reports whether the history has a sign of lost work, and would also have any later completion.
-// The sign can outlive the completion, because DynamoDB deletes expired items in any order, and a frequent job's gaps
-// are kept longer than its runs.
+// The sign can outlive the completion, because DynamoDB deletes expired items in any order, a frequent job's gaps
+// are kept longer than its runs, and a new schedule can shorten the retention.
 func historyShowsLoss(f *Facts) bool {
-	retention := f.Retention
-	if hasLongRetention(f) {
-		retention = history.Retention
-	}
-
-	unexpired := func(sign events.Detail) bool { return f.Now.Sub(sign.About().At) <= retention }
+	unexpired := func(sign events.Detail) bool { return f.Now.Sub(sign.About().At) <= f.Retention }
 	return slices.ContainsFunc(signsOfLoss(f), unexpired)
-}
-
-// hasLongRetention reports whether the history has a run that the short retention would have deleted by now.
-func hasLongRetention(f *Facts) bool {
-	return slices.ContainsFunc(f.Since, func(event events.Detail) bool {
-		run, isRun := event.(events.RunEnded)
-		return isRun && f.Now.Sub(run.At) > f.Retention+maxDeletionDelay
-	})
 }
 
 // signsOfLoss returns the attempts of a tick without a recorded completion, and the gap that includes the tick. It

@@ -213,7 +213,8 @@ func listNotes(f *Facts, s story, steps []Step) (notes []string) {
 		notes = append(notes, fmt.Sprintf("This list may be incomplete: the lock item keeps only the newest gap and ignored error, and the observer has made no copy, "+
 			"as if it were from an earlier release. To find earlier ones, run `%s`.", f.command("history").line))
 	case f.shownWork.Dropped:
-		notes = append(notes, fmt.Sprintf("This list is incomplete, because older entries exceeded a limit. Find their ticks with `%s`, and then run `%s` for each.",
+		notes = append(notes, fmt.Sprintf("This list is incomplete, because older entries exceeded a limit. Find their ticks with `%s`, and then run `%s` for each. "+
+			"If their history has expired, check the job's own data.",
 			f.command("history").line, f.command("why", "--at", "TIME").line))
 	case f.shownWork.Incomplete:
 		notes = append(notes, "The job has more unfinished work than this list shows. Run this command again after you have done the steps.")

@@ -243,20 +243,37 @@ func TestWhyOffersRerunOfExpiredTickOnlyWhileItIsListed(t *testing.T) {
 	}
 }
 
-func TestWhyOffersRerunOfFailureThatOnlyHistoryShows(t *testing.T) {
+// The failure is kept for 90 days, but its rerun under the frequent schedule for only 14.
+func TestWhyOffersNoRerunOfFailureThatOutlivesItsRerun(t *testing.T) {
 	simulateAging(t, false, func(a agingJob) {
-		f := a.Deploy(&simulation.Function{Name: "bill", Schedule: simulation.Monthly})
-		for month := range 4 {
-			f.Fails = month == 1
-			a.deliver("bill", monthlyTick(month))
+		f := a.Deploy(&simulation.Function{Name: "bill", Schedule: simulation.Nightly})
+		for night := range 3 {
+			f.Fails = night == 1
+			a.deliver("bill", nightAfter(night))
 		}
-		a.Want(exitOK, "why bill", "Nothing to do.")
 
-		a.rerun(monthlyTick(1))
+		a.Reschedule(f, "cron(0/5 * * * ? *)")
+		a.Must(a.Check())
+		a.deliver("bill", nightAfter(3).Add(30*time.Minute))
+		a.rerun(nightAfter(1))
+		a.deliver("bill", nightAfter(3).Add(time.Hour))
 
-		if least, most := a.Effects(f, monthlyTick(1)); least != 1 || most != 1 {
-			a.Errorf("the work was done %d times, want once", most)
-		}
+		a.Pass(23 * simulation.Day)
+		a.wantNoRerun(exitFailed, nightAfter(1), "failed at", mayHaveExpired)
+	})
+}
+
+func TestOldFirstTickThatPauseDroppedIsStillOffered(t *testing.T) {
+	simulateAging(t, false, func(a agingJob) {
+		a.Deploy(&simulation.Function{Name: "bill", Runtime: simulation.GoStart, Schedule: simulation.Monthly})
+		a.Want(exitOK, "pause bill --reason maintenance --for 2h")
+		a.deliver("bill", simulation.Night)
+		a.Pass(23 * simulation.Day)
+		a.Must(a.Check())
+		a.Want(exitOK, "resume bill", "no longer paused", longWaitNotice)
+
+		a.rerun(simulation.Night)
+		a.wantNoRerun(exitOK, simulation.Night, "was completed")
 	})
 }
 
