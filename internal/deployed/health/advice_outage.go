@@ -41,6 +41,8 @@ func (o Outage) describeOld() string {
 	switch {
 	case !o.oldUndone:
 		return text
+	case !o.job.CatchesUp() && o.oldUnlocked:
+		return text + "; from " + formatTime(o.Seen) + " they ran without the lock, so check only whether the earlier ticks need a run"
 	case !o.job.CatchesUp():
 		return text + "; check whether they need a run"
 	case len(o.undone) == 0: // otherwise the newer ticks have stated the same fate

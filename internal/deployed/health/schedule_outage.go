@@ -41,7 +41,8 @@ type Outage struct {
 
 	// The due times from firstOld to lastOld exceed maxOutage, so no record shows whether an operator has run them.
 	firstOld, lastOld time.Time
-	oldUndone         bool // they are not known to have run without the lock
+	oldUndone         bool // the first is not known to have run without the lock
+	oldUnlocked       bool // the last has run without the lock
 
 	mayHaveRun  bool
 	mayNotBeDue bool // another schedule may have applied at one of the due times
@@ -111,6 +112,7 @@ func (r Report) OutageTicks(o Outage, entries []history.Entry) Outage {
 	accountedFor := func(m missedTick) bool { return listedOrClosed(m) || m.times.covers(r.Done, m.due) }
 	o.firstOld, o.lastOld = r.outagePeriod(o).omitted(accountedFor)
 	o.oldUndone = !o.firstOld.IsZero() && !r.ranUnlocked(o, o.firstOld)
+	o.oldUnlocked = r.ranUnlocked(o, o.lastOld)
 
 	switch {
 	case edited: // the alert cannot wait, because the next check no longer knows this schedule

@@ -19,7 +19,7 @@ type List struct {
 	// Incomplete reports that the job may have more unfinished work, because a limit was reached, or a
 	// record is missing or could not be read.
 	Incomplete bool
-	// Dropped reports that a limit has removed evidence, so only the history still shows that work.
+	// Dropped reports that a limit has removed or hidden evidence, so at most the history still shows that work.
 	Dropped bool
 	// Uncopied reports that the observer has no copy of a listed gap or ignored error. The lock item keeps
 	// only the newest of each, so only the history still shows any earlier ones.

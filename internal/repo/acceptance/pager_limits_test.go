@@ -123,6 +123,14 @@ func TestRecoveryNamesTicksBeyondItsLimit(t *testing.T) {
 	})
 }
 
+func TestRecoveryDoubtsOnlyOldTicksBeforeBypassWasSeen(t *testing.T) {
+	runSampled(t, simulation.Function{Schedule: "cron(0/5 * * * ? *)", Alias: "live"}, false, func(p *pager) {
+		p.RollBackAlias(p.f)
+		p.restoreAt(nightAfter(92), func() { p.Deploy(p.f) })
+		p.followMessages("over 90 days old", "check only whether the earlier ticks need a run")
+	})
+}
+
 func TestRecoveryWithOnlyOldTickReportsItOnce(t *testing.T) {
 	t.Parallel()
 	for advice, f := range map[string]simulation.Function{

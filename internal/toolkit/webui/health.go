@@ -75,7 +75,7 @@ func HealthOf(level health.Level, r health.Report) Health {
 func lacks(r health.Report) string {
 	const maxShown = 3
 	var texts []string
-	for _, e := range r.Unfinished().Entries {
+	for _, e := range r.Unfinished().All() {
 		if e.Level.Unhealthy() {
 			texts = append(texts, describe(e))
 		}
