@@ -142,13 +142,20 @@ func (u *user) publish(path string) {
 const build = "(cd infra && sh build.sh)"
 
 func (u *user) keepOtherBinaries() {
+	const emptyProgram = "package main\n\nfunc main() {}\n"
 	u.sh("mkdir -p cmd/api dist/script && echo '#!/bin/sh' >dist/script/bootstrap")
-	u.save("cmd/api/main.go", "package main\n\nfunc main() {}\n")
+	u.save("cmd/api/main.go", emptyProgram)
 	u.sh("go build -o dist/api/bootstrap ./cmd/api && rm -r cmd")
 	u.sh("cp -R dist/cleanup dist/copy") // like a current build that a parallel synthesis is reading
 
+	// Another module's function looks like a build from before this module and a directory were renamed.
+	u.must(write(u.dir, map[string]string{"other/go.mod": "module other\n", "other/functions/http/main.go": emptyProgram}))
+	u.sh("go -C other build -o ../dist/http/bootstrap ./functions/http")
+	u.wantFailure(build, "not of this module")
+	u.sh("mv dist/http dist/other")
+
 	u.sh(build)
-	for _, name := range []string{"api", "script", "copy"} {
+	for _, name := range []string{"api", "script", "copy", "other"} {
 		if _, err := os.Stat(filepath.Join(u.dir, "dist", name, "bootstrap")); err != nil {
 			u.Errorf("the build removed the user's binary: %v", err)
 		}
@@ -172,6 +179,8 @@ func (u *user) vendor(clone string) {
 	useLink := shell.Line("go", "mod", "edit", "-replace", version.Module+"="+link, "-replace", version.Constructs+"="+link+"/infra")
 	commands := useLink + "\n" + readme.Block(u, deployGuide, "commands: vendor")
 	u.sh(commands + "\ncd infra\n" + commands + "\ncd ..")
+
+	u.replace("infra/vendor/modules.txt", "\n", "\r\n") // as with core.autocrlf
 
 	const outdated = "infra/vendor has an outdated copy"
 	u.save("jobs/override.go", "package jobs\n\nfunc init() { Purge.MemoryMB = 512 }\n")

@@ -153,6 +153,13 @@ func (u *user) checkEnvIsIgnored() {
 	}
 }
 
+func (u *user) checkScriptKeepsLineEndings() {
+	u.sh("git init --quiet && git add infra/build.sh && rm infra/build.sh && git -c core.autocrlf=true checkout infra/build.sh")
+	if strings.Contains(u.read("infra/build.sh"), "\r") {
+		u.Error("git gave the build script Windows line endings")
+	}
+}
+
 func (u *user) checkLogHasRequestID() {
 	out := u.sh("solotick up --off all -- solotick run purge --tick now 2>&1")
 	_, logs, _ := strings.Cut(out, "Job logs are in ")
@@ -172,5 +179,6 @@ func (u *user) checkDefaults() {
 	u.subtest("tests validate settings", (*user).checkTestsValidateSettings)
 	u.subtest("crash test", (*user).checkCrashTest)
 	u.subtest("git ignores .env", (*user).checkEnvIsIgnored)
+	u.subtest("script keeps line endings", (*user).checkScriptKeepsLineEndings)
 	u.subtest("log has request ID", (*user).checkLogHasRequestID)
 }

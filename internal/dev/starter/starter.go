@@ -150,10 +150,11 @@ func missingLines(dir string, files map[string]string, deployed bool) (edits []E
 
 	for _, f := range wanted {
 		existing, err := os.ReadFile(filepath.Join(dir, f.name))
-		if errors.Is(err, fs.ErrNotExist) {
+		absent := errors.Is(err, fs.ErrNotExist)
+		if absent && !deployed { // the whole file is generated
 			continue
 		}
-		if err != nil {
+		if err != nil && !absent {
 			return nil, err
 		}
 
@@ -261,6 +262,7 @@ func (d data) files() (map[string]string, error) {
 		"jobs/" + d.Name + "_test.go":           "settings_test.go",
 		"functions/" + d.Name + "/main.go":      "function.go",
 		"functions/" + d.Name + "/main_test.go": "function_test.go",
+		"infra/.gitattributes":                  "gitattributes",
 		"infra/build.sh":                        "build.sh",
 		"infra/go.mod":                          "infra.mod",
 		"infra/cdk.json":                        "cdk.json",

@@ -69,8 +69,8 @@ func TestNewCreatesProject(t *testing.T) {
 		t.Errorf("got %+v", result)
 	}
 	files := read(t, filepath.Join(root, result.Dir))
-	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, result.Files) || len(got) != 12 {
-		t.Errorf("files on disk = %q, want the 12 reported files %q", got, result.Files)
+	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, result.Files) || len(got) != 13 {
+		t.Errorf("files on disk = %q, want the 13 reported files %q", got, result.Files)
 	}
 	for name, text := range files {
 		switch {
@@ -156,7 +156,7 @@ func TestNewAddsJobToModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	job := []string{"functions/letters/main.go", "functions/letters/main_test.go", "jobs/letters.go", "jobs/letters_test.go"}
-	app := []string{"infra/build.sh", "infra/cdk.json", "infra/go.mod", "infra/main.go"}
+	app := []string{"infra/.gitattributes", "infra/build.sh", "infra/cdk.json", "infra/go.mod", "infra/main.go"}
 	for name, c := range map[string]struct {
 		existing map[string]string
 		files    []string
@@ -166,11 +166,11 @@ func TestNewAddsJobToModule(t *testing.T) {
 			existing: map[string]string{"go.mod": mod, "jobs/invoices.go": "package jobs\n", "infra/main.go": "package main\n", "Makefile": own["Makefile"], ".gitignore": own[".gitignore"]},
 			files:    job, edits: map[string]string{"infra/main.go": "jobs.Letters"},
 		},
-		"existing CDK app": {existing: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, edits: map[string]string{"your CDK app": "jobs.Letters"}},
-		"existing test":    {existing: map[string]string{"go.mod": mod, "cdk.json": "{}", "jobs/letters_test.go": "package jobs\n"}, files: job[:3], edits: map[string]string{"your CDK app": "jobs.Letters"}},
+		"existing CDK app": {existing: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, edits: map[string]string{"your CDK app": "jobs.Letters", ".gitignore": ".env"}},
+		"existing test":    {existing: map[string]string{"go.mod": mod, "cdk.json": "{}", "jobs/letters_test.go": "package jobs\n"}, files: job[:3], edits: map[string]string{"your CDK app": "jobs.Letters", ".gitignore": ".env"}},
 		"module without a CDK app": {
 			existing: map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
-			files:    slices.Concat(job, app), edits: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},
+			files:    slices.Concat(job, app), edits: map[string]string{"go.mod": "require solotick", "Makefile": ".PHONY: functions\nfunctions:\n", ".gitignore": ":\n/infra/cdk.out/"},
 		},
 	} {
 		root := dirWith(t, c.existing)
