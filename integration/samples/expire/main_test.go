@@ -18,7 +18,7 @@ import (
 //go:embed table.json
 var tableJSON []byte
 
-var tick = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+var tick = time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // program builds the handler as main does, but with the simulated process's client.
 func program(p *singletontest.Process) singleton.Work {
