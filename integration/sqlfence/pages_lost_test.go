@@ -129,7 +129,7 @@ func TestSQLPagesDetectsRowOfPreviousPass(t *testing.T) {
 				if run.Tick.Equal(firstTick) {
 					return c.failingAt(-1)(p)(ctx, run)
 				}
-				return c.interrupted(map[int]func(){3: c.backUp()})(p)(ctx, run)
+				return c.interrupted(map[int]func(){3: c.backUp()})(p)(ctx, run) //nolint:contextcheck // the restore is not part of the run
 			}
 		}
 
@@ -142,7 +142,7 @@ func TestSQLPagesRejectsRetryWithinRunAfterLostPages(t *testing.T) {
 	withCounter(t, func(c counter) {
 		retrying := func(p *singletontest.Process) singleton.Work {
 			return func(ctx context.Context, run *singleton.Run) error {
-				wantLostCommits(c.T, c.losing(3, 6)(p)(ctx, run))
+				wantLostCommits(c.T, c.losing(3, 6)(p)(ctx, run)) //nolint:contextcheck // the restore is not part of the run
 				return c.failingAt(-1)(p)(ctx, run)
 			}
 		}

@@ -161,7 +161,7 @@ func (t *tracer) trackActive(ctx context.Context, lease *lockkit.Lease, attribut
 	decrement := sync.OnceFunc(func() { t.held.Add(ctx, -1, attributes) })
 
 	held, cancel := lease.Context(releasehook.Parent{Context: ctx, Hook: decrement})
-	context.AfterFunc(held, func() {
+	context.AfterFunc(held, func() { //nolint:contextcheck // held derives from ctx
 		cancel()
 		decrement()
 	})

@@ -31,8 +31,8 @@ func (p *site) wantHistory(entries int, note string) {
 func TestPanelSaysWhyHistoryLacksEntries(t *testing.T) {
 	simulation.Run(t, manual, func(s *simulation.Installation) {
 		s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
-		for hour := range time.Duration(21) {
-			s.Fire("report", simulation.Night.Add(hour*time.Hour))
+		for hour := range 21 {
+			s.Fire("report", simulation.Night.Add(time.Duration(hour)*time.Hour))
 		}
 		s.Settle()
 		p := newSite(s)

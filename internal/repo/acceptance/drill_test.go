@@ -117,8 +117,12 @@ func TestDrillRepeatsWorkWithoutDecisiveStep(t *testing.T) {
 	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)
 	for _, c := range []struct{ plan, omits string }{
-		{"restore", "--skip"}, {"rename-function", "--start-from"}, {"bypass", "--skip"}, {"adopt-to-catch-up", "disable"},
-		{"repair-early-tick", "pause"}, {"repair-without-pause", "concurrency"},
+		{"restore", "--skip"},
+		{"rename-function", "--start-from"},
+		{"bypass", "--skip"},
+		{"adopt-to-catch-up", "disable"},
+		{"repair-early-tick", "pause"},
+		{"repair-without-pause", "concurrency"},
 	} {
 		t.Run(c.plan+" without "+c.omits, func(t *testing.T) {
 			t.Parallel()
