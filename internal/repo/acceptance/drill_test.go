@@ -128,6 +128,7 @@ func TestDrillRepeatsWorkWithoutDecisiveStep(t *testing.T) {
 			t.Parallel()
 			d := drillCases()[c.plan+"/go/frequent"]
 			d.omits = c.omits
+			d.usesAWSCLI = false // the job keeps running, so the real script would reject a reset of its changing lock
 			d.play(t, func() {
 				if !slices.ContainsFunc(d.problems, func(p string) bool { return strings.HasPrefix(p, "repeated") }) {
 					d.Errorf("the drill found no repeated work, only %q", d.problems)
