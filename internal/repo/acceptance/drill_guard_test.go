@@ -3,7 +3,6 @@ package acceptance
 // This file tests SOLOTICK_FIRST_RUN_BY, and follows docs/operations.md#the-lock-has-no-progress.
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -185,16 +184,12 @@ func (d *drill) copyAsWhySays() {
 	}
 }
 
-func TestDocumentedMovesWorkWithGuard(t *testing.T) {
+func TestDrillMovesWorkWithGuard(t *testing.T) {
 	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)
 	cases := drillCases()
-	names := strings.Fields(sampleDrills)
-	if *allDrills {
-		names = slices.Sorted(maps.Keys(cases))
-	}
 
-	for _, name := range names {
+	for _, name := range selectedDrills(cases) {
 		d := cases[name]
 		if !slices.ContainsFunc(moveDrills, func(move drillPlan) bool { return move.name == d.plan.name }) {
 			continue

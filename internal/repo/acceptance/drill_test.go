@@ -79,12 +79,8 @@ func TestDrills(t *testing.T) {
 	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)
 	cases := drillCases()
-	names := strings.Fields(sampleDrills)
-	if *allDrills {
-		names = slices.Sorted(maps.Keys(cases))
-	}
 
-	for _, name := range names {
+	for _, name := range selectedDrills(cases) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, found := cases[name]
@@ -94,6 +90,14 @@ func TestDrills(t *testing.T) {
 			d.play(t, d.reportProblems)
 		})
 	}
+}
+
+// selectedDrills returns the names of the cases to run.
+func selectedDrills(cases map[string]drill) []string {
+	if *allDrills {
+		return slices.Sorted(maps.Keys(cases))
+	}
+	return strings.Fields(sampleDrills)
 }
 
 // drillCases returns every drill, with the key PLAN/KIND/PACE.
