@@ -105,7 +105,10 @@ func (r *Run) Token() int64 { return r.lease.Token() }
 func (r *Run) ConditionCheck() types.TransactWriteItem { return r.lease.ConditionCheck() }
 
 // Write writes the items in one transaction if this run still holds the lock. It does not
-// complete the tick. See [lockkit.Lease.Write] for retries and errors.
+// complete the tick, so a retry of the tick repeats the write. To write once, use [Run.Commit].
+//
+// Return Write's error from the handler, or the tick can complete without the write. See
+// [lockkit.Lease.Write] for retries and errors.
 func (r *Run) Write(ctx context.Context, items ...types.TransactWriteItem) error {
 	return r.lease.Write(ctx, items...)
 }

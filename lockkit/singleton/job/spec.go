@@ -225,8 +225,12 @@ type Spec struct {
 	// With the default of 0, only Lambda's retries and later ticks resume a tick.
 	FinishWithin time.Duration `json:",omitempty"`
 
-	// Partitions splits each tick into this many parallel runs, up to MaxPartitions. Each has a
+	// Partitions is the number of parallel runs for each tick, up to MaxPartitions. Each run has a
 	// separate lock and cursor. It requires FinishWithin. A new value applies from the next tick.
+	//
+	// The handler must select its partition's share of the work, with either a Scan's Segment or
+	// Run.Owns. Otherwise every partition does all the work. Only Items divides its list for you;
+	// if that list is already a segment, set Loop.Partitioned.
 	//
 	// The default is no partitions.
 	Partitions int `json:",omitempty"`
