@@ -26,9 +26,9 @@ func newPause(t *target) *cobra.Command {
 		Short: "pause a job without a deployment",
 		Long: `Pauses a job until it is resumed. A run in progress continues.
 
-After the pause, a Go job, named job or long job gets one run for all paused
-ticks, up to its CatchUp limit. Whether that run does their work depends on the
-handler; see docs/jobs.md#kinds-of-handler.
+After the pause, a catch-up job gets one run for all paused ticks, up to its
+CatchUp limit. Whether that run does their work depends on the handler;
+see docs/jobs.md#kinds-of-handler.
 
 A plain adopted function (without finishWithin or solotick.Start) misses each
 paused tick, but Lambda can retry a recent tick after the pause.

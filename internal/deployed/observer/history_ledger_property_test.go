@@ -19,13 +19,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// TestMissedTickProperties runs an adopted function and a Go job through failures, undelivered ticks,
+// TestMissedTickProperties runs an adopted function and a catch-up job through failures, undelivered ticks,
 // table outages, pauses, manual runs and reruns. Events arrive late, twice and in any order. Half of
 // the plans also lose events or change the schedule. After each step, it checks the output of status:
 //
 //   - No completed tick is missed, unless the event of its rerun is lost or still on the bus. If a
 //     rule that is due every minute slips into the next minute, a real miss can be off by one.
-//   - Only due times of the current or an earlier schedule are missed, and the Go job has none.
+//   - Only due times of the current or an earlier schedule are missed, and the catch-up job has none.
 //   - With an unchanged schedule and no lost events, every due time after the first completion is
 //     completed, covered, within its grace period, missed or overdue.
 //   - Alerts that report only missed ticks are a day apart.
@@ -165,7 +165,7 @@ func (r *missedTrial) deliver(due time.Time) {
 	}
 }
 
-// completed records an unforced completion. A Go job's run also covers all earlier due times.
+// completed records an unforced completion. A catch-up job's run also covers all earlier due times.
 func (r *missedTrial) completed(j *trialJob, due time.Time) {
 	if j.first.IsZero() {
 		j.first = due

@@ -29,7 +29,7 @@ func (c Config) CheckEvent(event Event, payload []byte) error {
 	case event.Guarantee == Unlocked:
 		return unknownEvent(payload)
 	case event.Guarantee == OneAtATime && c.Settings.FinishWithin > 0 && (!c.native || !isEmpty(payload)):
-		sender := c.classifyAdopted(payload).Trigger // a Go job's event names no trigger
+		sender := c.classifyAdopted(payload).Trigger // under solotick.Start, an event names no trigger
 		isDefaultEvent := sender != "" && !strings.Contains(sender, inputPrefix)
 		if isDefaultEvent { // only a sample, as in Lambda's console, lacks the time
 			return errors.New("the event has no scheduled time: use `solotick run JOB --tick now`, because an edited sample event can get a new lock and repeat all earlier work")

@@ -45,7 +45,7 @@ func (r *dailyReport) wantSent(days ...string) {
 }
 
 func TestRunSkippedRedoesOnlyPeriodThatCatchUpSkipped(t *testing.T) {
-	for name, spec := range map[string]string{"Go job": "", "long job": `{"finishWithin":"6h"}`} {
+	for name, spec := range map[string]string{"short job": "", "long job": `{"finishWithin":"6h"}`} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simulate(t, func(s *simulation.Installation) {

@@ -165,7 +165,7 @@ func TestForcedRerunStartsAtManualTickOfSameMinute(t *testing.T) {
 	})
 }
 
-// The lock of a Go job does not have its rule's name, and neither does a local lock.
+// The lock of a job that calls solotick.Start does not have its rule's name, and neither does a local lock.
 func TestRangeOfRateRuleNeedsNoRuleInLockName(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Schedule: simulation.FiveMinutes, Items: 1})

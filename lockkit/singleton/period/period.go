@@ -1,5 +1,5 @@
 // Package period lists the hours, days, weeks, months or quarters that a run must process. It requires
-// a Go job or long job, so a handler under solotick.Wrap needs FinishWithin. A plain function's missed
+// a catch-up job, so a handler under solotick.Wrap needs FinishWithin. A plain function's missed
 // ticks are reported for a rerun, which would repeat the periods that a later run has caught up.
 //
 //	func main() {
