@@ -204,3 +204,28 @@ func TestYAMLAsJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestReadAdvisesOnOtherWrapper(t *testing.T) {
+	for variables, want := range map[string]string{
+		"AWS_LAMBDA_EXEC_WRAPPER: /opt/tracer":                                     "move it to SOLOTICK_WRAPPER",
+		"AWS_LAMBDA_EXEC_WRAPPER: /opt/bootstrap":                                  "separate function",
+		"AWS_LAMBDA_EXEC_WRAPPER: /opt/solotick, SOLOTICK_WRAPPER: /opt/bootstrap": "separate function",
+	} {
+		s, err := Read([]byte(`
+Resources:
+  Job:
+    Type: AWS::Serverless::Function
+    Properties:
+      Runtime: python3.13
+      Handler: app.handler
+      Events: {Night: {Type: Schedule, Properties: {Schedule: rate(1 day)}}}
+      Environment: {Variables: {` + variables + `}}
+`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if notes := s.Jobs["Job"].Notes; len(notes) != 1 || !strings.Contains(notes[0], want) {
+			t.Errorf("%s: got %q, want %q", variables, notes, want)
+		}
+	}
+}
