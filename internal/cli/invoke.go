@@ -37,7 +37,8 @@ EVENT is JSON, a file path, or the name of a sample event in ./events/testdata.
 Sample events and the default event have the job's most recent tick.
 
 --crash kills the job repeatedly, and exits with 1 if the job does not recover.
-Each trial repeats the job's real effects, such as email.
+It also warns if the job's partitions seem to lose or repeat work. Each trial
+repeats the job's real effects, such as email.
 
 --stack invokes the deployed function instead and prints the last 4 KB of its
 log. This command ignores SOLOTICK_STACK.

@@ -78,24 +78,14 @@ func text(value any) string {
 func difference(want, got contents, ignored []attribute) string {
 	var found []string
 	for _, table := range slices.Sorted(maps.Keys(merged(want, got))) {
-		extra := got.items(table, ignored)
-		missing := want.items(table, ignored)
-		for item, n := range missing {
-			both := min(n, extra[item])
-			missing[item] = n - both
-			extra[item] -= both
+		for _, item := range got.surplus(want, table, ignored) {
+			found = append(found, fmt.Sprintf("%s has %s", table, show.Short(item, 300)))
 		}
-		for _, side := range []struct {
-			has   string
-			items map[string]int
-		}{{"has", extra}, {"lacks", missing}} {
-			for _, item := range slices.Sorted(maps.Keys(side.items)) {
-				if side.items[item] > 0 {
-					found = append(found, fmt.Sprintf("%s %s %s", table, side.has, show.Short(item, 300)))
-				}
-			}
+		for _, item := range want.surplus(got, table, ignored) {
+			found = append(found, fmt.Sprintf("%s lacks %s", table, show.Short(item, 300)))
 		}
 	}
+
 	const maxListed = 4
 	if extra := len(found) - maxListed; extra > 0 {
 		found = append(found[:maxListed], fmt.Sprintf("%d more", extra))
@@ -103,8 +93,38 @@ func difference(want, got contents, ignored []attribute) string {
 	return strings.Join(found, ", ")
 }
 
+// surplus returns the distinct items of a table that c has more often than other, sorted.
+func (c contents) surplus(other contents, table string, ignored []attribute) (all []string) {
+	others := other.items(table, ignored)
+	for item, n := range c.items(table, ignored) {
+		if n > others[item] {
+			all = append(all, item)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// changedItems counts the items that were added, updated or deleted. It takes an addition and a
+// deletion in one table for an update.
+func changedItems(before, after contents) (n int) {
+	for table := range merged(before, after) {
+		n += max(len(after.surplus(before, table, nil)), len(before.surplus(after, table, nil)))
+	}
+	return n
+}
+
+// size counts the items in all tables.
+func (c contents) size() (n int) {
+	for _, items := range c {
+		n += len(items)
+	}
+	return n
+}
+
 func merged(a, b contents) contents {
-	all := maps.Clone(a)
+	all := contents{}
+	maps.Copy(all, a)
 	maps.Copy(all, b)
 	return all
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground"
@@ -23,16 +24,17 @@ var (
 	errInputConsumed  = errors.New("the job had less work in later runs, so --crash could not test it: use input that a run does not consume")
 )
 
-// checkpointTrials limits the trials of a job without writes, because each trial repeats the job's API
-// calls. A loop over items saves its second checkpoint after its first item.
+// checkpointTrials limits the trials at checkpoints without writes, because each trial repeats the job's
+// API calls. A loop over items saves its second checkpoint after its first item.
 const checkpointTrials = 2
 
-// Crashes reports whether a job recovers correctly from a crash after each of its writes. Each
-// trial starts with new tables, kills the process before it receives the write's response, and
-// lets the next run take over. The tables must then match the result of a run without a crash.
+// Crashes reports whether a job recovers correctly from a crash after each of its writes, and after its
+// first checkpoints. Each trial starts with new tables, kills the process before it receives the response,
+// and lets the next run take over. The tables must then match the result of a run without a crash.
+// Crashes then compares the job's partitions with one partition, which does not change its result.
 //
-// A job that writes to no table is killed after its first checkpoints instead. The effects of such a
-// job are all outside the emulator, so Crashes first calls confirm, and stops if it returns an error.
+// If the job writes to no table, its effects are all outside the emulator. Crashes then calls confirm
+// before the trials, and stops if it returns an error.
 func Crashes(ctx context.Context, o Options, confirm func(question string) error) (ok bool, err error) {
 	o.Log = playground.Shared(o.Log)
 	input, err := o.input()
@@ -44,33 +46,23 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 	o.printNotes()
 	o.notesPrinted = true
 
-	var baseline [2]trial
-	for i := range baseline {
-		baseline[i], err = o.crashAfter(ctx, crashPoint{}, input)
-		if err != nil {
-			return false, err
-		}
-		if last := baseline[i].last; !o.completed(last) {
-			spec := o.Functions[0].Spec
-			return false, errors.Join(fmt.Errorf("%w (Retries is %d, FinishWithin is %s)", errBaselineFailed, spec.Retries, spec.FinishWithin), o.printResponse(last))
-		}
+	want, err := o.runBaseline(ctx, input)
+	if err != nil {
+		return false, err
 	}
 
-	points := baseline[0].crashPoints()
+	points := want.crashPoints()
 	if len(points) == 0 {
 		return false, errNoWrites
 	}
-	if len(baseline[0].writes) == 0 {
-		question := fmt.Sprintf("This job has run twice, and writes to no DynamoDB table. To kill it after its checkpoints, --crash runs it %s, which repeats its API calls and other effects",
-			moreTimes(len(points)))
-		if err := confirm(question); err != nil {
+	hasWrites := len(want.writes) > 0
+	if !hasWrites {
+		if err := confirm(o.question(len(points))); err != nil {
 			return false, err
 		}
 	}
 
-	want := baseline[0].tables
-	differing := varyingAttributes(baseline[0].tables, baseline[1].tables)
-	for _, attr := range differing {
+	for _, attr := range want.varying {
 		fmt.Fprintf(o.Response, "attribute %s is not compared, because its value differs between identical runs\n", attr)
 	}
 
@@ -82,24 +74,94 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 			return false, err
 		}
 
-		verdict := "recovered"
-		if !o.completed(got.last) {
-			ok = false
-			verdict = "the next run did not complete: " + show.CleanJSON(bytes.TrimSpace(got.last.Payload))
-		} else if diff := difference(want, got.tables, differing); diff != "" {
-			ok = false
-			verdict = "wrong data after recovery: " + show.Clean(diff)
-		} else if got.checkpoints < point.checkpoint {
-			untested = errInputConsumed
-			verdict = "not tested, because the run ended earlier"
-		}
+		verdict, passed := o.verdict(want, got, point)
 		fmt.Fprintf(o.Response, "killed after %s: %s\n", point.name, verdict)
+		ok = ok && passed
+		if !got.killed && !hasWrites {
+			untested = errInputConsumed
+		}
+	}
+
+	if o.hasPartitions() {
+		if err := o.comparePartitions(ctx, input, want); err != nil {
+			return false, err
+		}
 	}
 
 	if !ok {
 		return false, nil
 	}
 	return untested == nil, untested
+}
+
+// baseline is the first of two trials without a crash, and what the second shows about the job.
+type baseline struct {
+	trial
+	varying    []attribute // attributes whose values differ between the trials
+	repeatable bool        // both trials had the same amount of work
+}
+
+func (o Options) runBaseline(ctx context.Context, input []byte) (baseline, error) {
+	first, err := o.runWithoutCrash(ctx, input)
+	if err != nil {
+		return baseline{}, err
+	}
+
+	// A timestamp in whole seconds must differ between the two trials, because it differs after a takeover.
+	if len(first.writes) > 0 {
+		wait.For(ctx, time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+	}
+	second, err := o.runWithoutCrash(ctx, input)
+	if err != nil {
+		return baseline{}, err
+	}
+
+	return baseline{
+		trial:      first,
+		varying:    varyingAttributes(first.tables, second.tables),
+		repeatable: first.written == second.written && first.changed == second.changed && first.checkpoints == second.checkpoints,
+	}, nil
+}
+
+// runWithoutCrash runs a trial that must complete its tick.
+func (o Options) runWithoutCrash(ctx context.Context, input []byte) (trial, error) {
+	w, err := o.crashAfter(ctx, crashPoint{}, input)
+	if err != nil || o.completed(w.last) {
+		return w, err
+	}
+	spec := o.Functions[0].Spec
+	return w, errors.Join(fmt.Errorf("%w (Retries is %d, FinishWithin is %s)", errBaselineFailed, spec.Retries, spec.FinishWithin), o.printResponse(w.last))
+}
+
+// verdict describes the result of a trial with a crash point.
+func (o Options) verdict(want baseline, got trial, point crashPoint) (text string, passed bool) {
+	const notTested = "not tested, because the run ended earlier"
+	missedCheckpoint := point.checkpoint > 0 && !got.killed
+	if missedCheckpoint && len(want.writes) > 0 { // earlier trials may have emptied a queue, so the data can differ
+		return notTested, true
+	}
+
+	if !o.completed(got.last) {
+		return "the next run did not complete: " + show.CleanJSON(bytes.TrimSpace(got.last.Payload)), false
+	}
+	if diff := difference(want.tables, got.tables, want.varying); diff != "" {
+		return "wrong data after recovery: " + show.Clean(diff), false
+	}
+	if !got.killed {
+		return notTested, true
+	}
+	return "recovered", true
+}
+
+// question asks whether a job without writes may run again for its trials.
+func (o Options) question(trials int) string {
+	purpose := "kill it after its checkpoints"
+	if o.hasPartitions() {
+		purpose += " and to compare its partitions with one partition"
+		trials++
+	}
+	return fmt.Sprintf("This job has run twice, and writes to no DynamoDB table. To %s, --crash runs it %s, which repeats its API calls and other effects",
+		purpose, moreTimes(trials))
 }
 
 func moreTimes(n int) string {
@@ -119,18 +181,20 @@ type crashPoint struct {
 // trial is the result of running one tick on new tables.
 type trial struct {
 	writes      []string // writes to the user's tables before the crash, in order
+	written     int      // items in those writes; a batch counts as one for each table
 	checkpoints int      // transactions without such writes before the crash
+	killed      bool     // the job reached the crash point
 	last        lambda.Result
 	tables      contents
+	changed     int // items that differ from the seed data
+	duration    time.Duration
 }
 
-// crashPoints returns the points to test, given a trial without a crash.
+// crashPoints returns the points to test, given a trial without a crash. A crash after a checkpoint
+// finds rows or totals that the job keeps only in memory until a later write.
 func (w *trial) crashPoints() (points []crashPoint) {
 	for i, write := range w.writes {
 		points = append(points, crashPoint{write: i + 1, name: fmt.Sprintf("write %d of %d, %s", i+1, len(w.writes), write)})
-	}
-	if len(points) > 0 {
-		return points
 	}
 	for n := 1; n <= min(w.checkpoints, checkpointTrials); n++ {
 		points = append(points, crashPoint{checkpoint: n, name: fmt.Sprintf("checkpoint %d", n)})
@@ -142,6 +206,7 @@ func (w *trial) crashPoints() (points []crashPoint) {
 func (w *trial) record(c endpoint.Call, point crashPoint) bool {
 	switch {
 	case len(c.Writes) > 0:
+		w.written += len(c.Writes)
 		w.writes = append(w.writes, c.Operation+" in "+c.Writes[0].Table)
 		return len(w.writes) == point.write
 	case c.Operation == "TransactWriteItems" && c.Lock != "":
@@ -156,28 +221,36 @@ func (w *trial) record(c endpoint.Call, point crashPoint) bool {
 func (o Options) crashAfter(ctx context.Context, point crashPoint, input []byte) (w trial, err error) {
 	var mu sync.Mutex
 	var opened *playground.Playground
-	killed := false
 	o.OnRequest = func(c endpoint.Call) {
 		mu.Lock()
 		defer mu.Unlock()
-		if killed || opened == nil || c.ErrorCode != "" {
+		if w.killed || opened == nil || c.ErrorCode != "" {
 			return
 		}
 		if sender := opened.Sender(c); sender != "" && w.record(c, point) {
-			killed = opened.Lambda.Kill(sender) == nil
+			w.killed = opened.Lambda.Kill(sender) == nil
 		}
 	}
+
+	start := time.Now()
 	_, err = o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
 		mu.Lock()
 		opened = p
 		mu.Unlock()
+
+		seed, err := contentsOf(ctx, p.Client, o.Tables)
+		if err != nil {
+			return false, err
+		}
 		w.last, err = o.finishTick(ctx, p, input, point != crashPoint{})
 		if err != nil {
 			return false, err
 		}
 		w.tables, err = contentsOf(ctx, p.Client, o.Tables)
+		w.changed = changedItems(seed, w.tables)
 		return true, err
 	})
+	w.duration = time.Since(start)
 	return w, err
 }
 

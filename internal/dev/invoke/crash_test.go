@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/base/dynamojson"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/repo/golden"
+	"github.com/solotick/solotick/internal/repo/slow"
 )
 
 // write updates a counter and stores a timestamp. Kind "add" is not idempotent.
@@ -89,16 +91,61 @@ func TestCrashesKillsJobWithoutWritesAfterCheckpoints(t *testing.T) {
 	}
 }
 
+func TestCrashesKillsJobWithWritesAfterCheckpoints(t *testing.T) {
+	t.Parallel()
+	for mode, want := range map[string]bool{
+		"sum after the loop":               false,
+		"batch after the loop":             false,
+		"reread after the loop, timestamp": true,
+		"drain":                            true,
+	} {
+		t.Run(mode, func(t *testing.T) {
+			if mode != "sum after the loop" {
+				slow.SkipIfShort(t)
+			}
+			t.Parallel()
+			o, response := ordersOptions(t, mode, 0)
+			if ok, err := Crashes(t.Context(), o, noQuestion); ok != want || err != nil {
+				t.Errorf("got %v, %v, want %v", ok, err, want)
+			}
+			golden.Text(t, response.String())
+		})
+	}
+}
+
+// A trial that finds its queue empty reaches no crash point, and may leave other data than the baseline.
+func TestVerdictOnUnreachedCrashPoint(t *testing.T) {
+	o, _, _ := jobOptions(t, "succeed")
+	rows := contents{"stock": {{"sku": {S: aws.String("a")}}}}
+	want := baseline{trial: trial{writes: []string{"PutItem in stock"}, tables: rows}}
+	for _, c := range []struct {
+		point  crashPoint
+		tables contents
+		text   string
+		passed bool
+	}{
+		{crashPoint{checkpoint: 2}, nil, "not tested", true},
+		{crashPoint{write: 1}, rows, "not tested", true},
+		{crashPoint{write: 1}, nil, "wrong data", false},
+	} {
+		if text, passed := o.verdict(want, trial{tables: c.tables}, c.point); !strings.HasPrefix(text, c.text) || passed != c.passed {
+			t.Errorf("%+v: got %q, %v", c, text, passed)
+		}
+	}
+}
+
 func TestCrashesStopsWithoutConfirmation(t *testing.T) {
 	t.Parallel()
-	o, _, response := jobOptions(t, "list correct")
-	declined := errors.New("declined")
-	ok, err := Crashes(t.Context(), o, func(question string) error {
-		golden.Text(t, question)
-		return declined
-	})
-	if ok || !errors.Is(err, declined) || response.Len() > 0 {
-		t.Errorf("got %v, %v\n%s", ok, err, response)
+	for _, partitions := range []int{0, 2} {
+		o, response := ordersOptions(t, "mail", partitions)
+		declined := errors.New("declined")
+		ok, err := Crashes(t.Context(), o, func(question string) error {
+			golden.Text(t, question, fmt.Sprint(partitions, " partitions"))
+			return declined
+		})
+		if ok || !errors.Is(err, declined) || response.Len() > 0 {
+			t.Errorf("got %v, %v\n%s", ok, err, response)
+		}
 	}
 }
 

@@ -24,6 +24,9 @@ var reportSpec = job.Spec{Name: "report", Schedule: "cron(0 2 * * ? *)", Lease: 
 
 // startJob runs the test binary as a solotick job.
 func startJob(mode string) {
+	if words, is := strings.CutPrefix(mode, "orders "); is {
+		ordersJob(words).start()
+	}
 	solotick.Start(reportSpec, func(ctx context.Context, run *solotick.Run) error {
 		switch {
 		case strings.HasPrefix(mode, "long "):
@@ -32,6 +35,8 @@ func startJob(mode string) {
 			return listWork(ctx, run, strings.TrimPrefix(mode, "list "))
 		case mode == "fail":
 			return errors.New("disk full")
+		case mode == "fail after commit":
+			return errors.Join(run.Commit(ctx), errors.New("no mailbox"))
 		case mode == "panic":
 			panic("disk full")
 		case mode != "yield":
@@ -98,6 +103,7 @@ func TestDatesPrintsSummary(t *testing.T) {
 }
 
 func TestCrashesFollowsYields(t *testing.T) {
+	t.Parallel()
 	o, _, response := jobOptions(t, "yield")
 	if ok, err := Crashes(t.Context(), o, noQuestion); !ok || err != nil || !strings.Contains(response.String(), "1 of 1, TransactWriteItems in stock") {
 		t.Errorf("%v, %v\n%s", ok, err, response)

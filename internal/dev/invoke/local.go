@@ -25,7 +25,8 @@ type Options struct {
 	Log                io.Writer // receives the function's log
 	Response           io.Writer // receives the response or error payload
 
-	notesPrinted bool // set for a command that opens several playgrounds
+	notesPrinted bool   // set for a command that opens several playgrounds
+	onWait       func() // if set, replaces the report of a wait that the handler asked for
 }
 
 // Local invokes the function in the Lambda emulator, with temporary tables, and runs any
@@ -70,6 +71,10 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 }
 
 func (o Options) reportWait(until time.Time) {
+	if o.onWait != nil {
+		o.onWait()
+		return
+	}
 	fmt.Fprintf(o.Log, "The tick continues later, because %s. Press Ctrl-C to stop.\n", show.Wait(until, time.UTC))
 }
 

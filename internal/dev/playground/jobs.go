@@ -124,6 +124,9 @@ func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) e
 	if err == nil && p.options.Alone && j.Spec.After != "" && j.Env["SOLOTICK_LOCK_TABLE"] == "" {
 		err = override(own.Env, j, "after", "")
 	}
+	if err == nil && p.options.OnePartition {
+		err = override(own.Env, j, "partitions", 1)
+	}
 	if err != nil {
 		return err
 	}

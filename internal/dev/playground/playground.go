@@ -57,6 +57,8 @@ type Options struct {
 	Off []string
 	// Alone makes jobs ignore After, so that a job can run without its upstream jobs.
 	Alone bool
+	// OnePartition makes jobs run with one partition. Every job must have partitions.
+	OnePartition bool
 	// Debug stops a job's clock while one of its processes is paused in a debugger.
 	Debug bool
 	// AwaitDebugger delays the first tick of each process until a debugger is attached. It
