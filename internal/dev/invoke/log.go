@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/logline"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // panicNotice is part of the line that the Go runtime logs as it exits after a panic. The line
@@ -66,11 +67,24 @@ func (p *logPrinter) flush(process string, response *lambda.Result) {
 				fmt.Fprintln(p.out, show.Clean(strings.ReplaceAll(strings.TrimSuffix(frame, "\n"), "\t", "    ")))
 			}
 		}
-		if r := line.Result; r != nil && r.Warning != "" && !r.Outcome.Err() { // easy to miss in a successful run's JSON
-			fmt.Fprintf(p.out, "Warning: %s.\n", show.Clean(r.Warning))
+		if line.Result != nil && !line.Result.Outcome.Err() {
+			p.printWarnings(line.Result.Result, response)
 		}
 	}
 	delete(p.pending, process)
+}
+
+// printWarnings prints the problems that are easy to miss in a successful run's JSON.
+func (p *logPrinter) printWarnings(r singleton.Result, response *lambda.Result) {
+	if r.Warning != "" {
+		fmt.Fprintf(p.out, "Warning: %s.\n", show.Clean(r.Warning))
+	}
+
+	failedAfterCommit := r.Error != "" && (r.Committed || r.PartitionDone)
+	responseHasError := response != nil && response.FunctionError != "" // the wrapper returns the handler's error
+	if failedAfterCommit && !responseHasError {
+		fmt.Fprintf(p.out, "Warning: the handler failed after its Commit, so nothing retries the rest of its work: %s.\n", show.Clean(r.Error))
+	}
 }
 
 // repeats reports whether a log line only repeats the response. It masks both errors, because a
