@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 func TestSkipIsRecognizedAfterLaterTicks(t *testing.T) {
@@ -16,5 +17,26 @@ func TestSkipIsRecognizedAfterLaterTicks(t *testing.T) {
 	checkRule(t, func(f *Facts) bool { return skippedByOperator(f) != nil }, []factsCase{
 		{"gap ends at its event's tick", skip(3), true},
 		{"gap was cut off by a later run", skip(4), false},
+	})
+}
+
+func TestCopiedProgressCoversOnlyCompletedWork(t *testing.T) {
+	copied := func(tick int, lock control.State) func(*Facts) {
+		return func(f *Facts) {
+			f.Tick = clockAt(2)
+			f.State = lock
+			f.State.Tick = clockAt(4)
+			f.Since = []events.Detail{events.ControlChanged{Header: events.Header{Tick: clockAt(tick)}, Control: events.ControlStartFrom}}
+			f.allWork, _ = unfinishedWork(f)
+		}
+	}
+	gap := control.State{Gap: &control.Gap{From: clockAt(1), To: clockAt(2)}}
+	displacedGap := control.State{Undone: []control.Undone{{Since: clockAt(1), Tick: clockAt(2), Ticks: 1, Skipped: true}}}
+
+	checkRule(t, func(f *Facts) bool { return coverageOf(f).by == replacedJob }, []factsCase{
+		{"later tick was copied", copied(3, control.State{}), true},
+		{"earlier tick was copied", copied(1, control.State{}), false},
+		{"tick is in the copied gap", copied(3, gap), false},
+		{"tick is in a copied undone entry", copied(3, displacedGap), false},
 	})
 }

@@ -136,7 +136,8 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 }
 
 // StartFrom makes a renamed job continue where the old job stopped. It copies the old job's last
-// completed tick, unfinished cursor and gap, and raises the fencing token above the old job's.
+// completed tick, unfinished cursor and gap, and raises the fencing token above the old job's. It removes
+// the record of the new job's last run if the old job has completed that run's tick.
 //
 // The new job must have no completed tick and no cursor, and the old job's lock must be free.
 // StartFrom does not change the old job: pause or remove it first, or both jobs do the same work.
@@ -172,6 +173,11 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 		e.set[lockkit.AttrGap] = wire.Gap(*old.Gap).Value()
 	} else {
 		e.remove = append(e.remove, lockkit.AttrGap)
+	}
+
+	// Reports of every release would take a failed run of a completed tick for a rerun, and advise repeating it.
+	if last := seen.Prev; last != nil && !last.Tick.IsZero() && !last.Tick.After(old.Tick) {
+		e.remove = append(e.remove, lockkit.AttrRun, lockkit.AttrPrev)
 	}
 
 	return c.apply(ctx, seen, e)

@@ -178,6 +178,26 @@ func TestStartFromCopiesTickCursorAndToken(t *testing.T) {
 	})
 }
 
+func TestStartFromRemovesFailureOfCompletedTick(t *testing.T) {
+	var old control.State
+	inWorld(t, func(w *world) {
+		w.run(0, nothing)
+		old = w.look()
+	})
+
+	for offset, wantKept := range map[time.Duration]bool{-time.Minute: false, 0: false, time.Minute: true} {
+		inWorld(t, func(w *world) {
+			time.Sleep(2 * time.Minute)
+			w.run(offset, func(context.Context, *singleton.Run) error { return errors.New("no access") })
+
+			w.must(w.ctl.StartFrom(w.Context(), w.look(), old))
+			if last := w.look().Prev; (last != nil) != wantKept {
+				w.Errorf("failure %s after the copied tick: got the last run %v, want kept=%t", offset, last, wantKept)
+			}
+		})
+	}
+}
+
 func TestSkipOfFirstTickRecordsItsWholeInterval(t *testing.T) {
 	inWorld(t, func(w *world) {
 		spec := report
