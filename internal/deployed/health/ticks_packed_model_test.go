@@ -248,7 +248,7 @@ func TestPackedTicksInPeriod(t *testing.T) {
 		closure := Closure{First: from, Last: to, At: to}
 		r := Report{Closures: Closures{closure}, changed: to}
 
-		notClosed := func(m missedTick) bool { return !closure.includes(m.due) }
+		notClosed := func(m missedTick) bool { return !closure.Includes(m.due) }
 		c.equal("withoutClosed", r.withoutClosed(c.packed), filterTicks(c.plain, notClosed))
 
 		bypass := Outage{Bypassed: true, Seen: from}

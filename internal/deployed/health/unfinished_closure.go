@@ -41,15 +41,15 @@ func (all Closures) Trigger() (_ Closure, found bool) {
 // Of returns the newest closure that includes a tick.
 func (all Closures) Of(tick time.Time) (_ Closure, found bool) {
 	for _, c := range slices.Backward(all) {
-		if c.includes(tick) {
+		if c.Includes(tick) {
 			return c, true
 		}
 	}
 	return Closure{}, false
 }
 
-// includes reports whether a tick is in the closed range. A closure of a trigger includes no tick.
-func (c Closure) includes(tick time.Time) bool {
+// Includes reports whether a tick is in the closed range. A closure of a trigger includes no tick.
+func (c Closure) Includes(tick time.Time) bool {
 	start := c.First.Truncate(time.Minute)
 	return !c.Trigger && !tick.Before(start) && !tick.After(c.end())
 }
@@ -76,9 +76,9 @@ func (c Closure) hides(e Entry) bool {
 	// A schedule edit can move an entry's first tick, but not the start of its interval. The start therefore
 	// also counts as included if the closure's Since is no later than the entry's, to within a second.
 	includesSince := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
-	includesStart := includesSince || c.includes(e.First)
+	includesStart := includesSince || c.Includes(e.First)
 	evidenceIsNewer := e.At.After(c.At)
-	return includesStart && c.includes(e.Last) && !evidenceIsNewer
+	return includesStart && c.Includes(e.Last) && !evidenceIsNewer
 }
 
 // withClosures hides the closed work. It also ends a Failure or Overdue that only closed ticks cause.
@@ -148,7 +148,7 @@ func (r Report) NewClosure(first, last time.Time) Closure {
 // Ignore the tick if found is false.
 func (r Report) RunningTick(c Closure) (_ time.Time, found bool) {
 	tick := LastRun(r.Lock).Tick
-	return tick, Holder(r.Lock, r.at) == phase.Live && c.includes(tick)
+	return tick, Holder(r.Lock, r.at) == phase.Live && c.Includes(tick)
 }
 
 // RetriedTick returns the newest tick of a closure that Lambda may still deliver or retry. It reports false if
@@ -159,7 +159,7 @@ func (r Report) RunningTick(c Closure) (_ time.Time, found bool) {
 func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
 	var newest time.Time
 	// Lambda may retry a recent run, unless that run was manual.
-	if run := r.retriedRun(r.at); run != nil && c.includes(run.Tick) && !r.onlyManual(run) {
+	if run := r.retriedRun(r.at); run != nil && c.Includes(run.Tick) && !r.onlyManual(run) {
 		newest = run.Tick
 	}
 	// The closure's last tick may also still arrive. Unless the run above has shown the second of that tick,

@@ -66,11 +66,18 @@ func Close(ctx context.Context, c *operator.Client, e Edit, first, last time.Tim
 
 	closure.By = e.By
 	closure.Reason = e.Reason
-	if err := c.Records.Close(ctx, name, closure); err != nil {
-		return Changed{}, c.AWS.Explain(err, "dynamodb:UpdateItem", c.TableLabel())
+	if err := storeClosure(ctx, c, name, closure); err != nil {
+		return Changed{}, err
 	}
 
 	return recordClosure(ctx, c, e, closure, effect), nil
+}
+
+func storeClosure(ctx context.Context, c *operator.Client, name string, closure health.Closure) error {
+	if c.Records == nil {
+		return fmt.Errorf("%s has no sort key", c.TableLabel())
+	}
+	return c.AWS.Explain(c.Records.Close(ctx, name, closure), "dynamodb:UpdateItem", c.TableLabel())
 }
 
 // remainingRuns says whether a run can still do the work of a closure, and how to prevent that.
