@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -163,13 +162,8 @@ func (f *Facts) discovered() bool { return f.Found != nil }
 // mayBeRenamed reports whether the job may have had another lock under an earlier name.
 func (f *Facts) mayBeRenamed() bool { return f.Replaced != nil }
 
-// firstRunRejected reports whether [firstrun.Variable] failed the last run, and the lock still has no progress. It
-// is false if the job now runs without the lock.
-func (f *Facts) firstRunRejected() bool {
-	lock := f.State
-	lacksProgress := lock.Tick.IsZero() && lock.Cursor == ""
-	return lacksProgress && !f.Bypassed && firstrun.IsRejection(health.LastRun(lock).Err)
-}
+// firstRunRejected is like [health.FirstRunRejected], but is false if the job now runs without the lock.
+func (f *Facts) firstRunRejected() bool { return health.FirstRunRejected(f.State) && !f.Bypassed }
 
 // holderAlive reports whether a run holds the lock and shows no sign of having died.
 func (f *Facts) holderAlive() bool { return f.State.Held() && !f.holderDied() }

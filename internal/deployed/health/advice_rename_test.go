@@ -1,0 +1,33 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+func TestMoveProgressKeepsPauseOfOldJob(t *testing.T) {
+	now := time.Date(2026, 12, 1, 2, 0, 0, 0, time.UTC)
+	old := control.State{Job: "old", Tick: now.Add(-time.Hour), Rests: true, Paused: &control.Pause{Why: "wrong prices"}}
+
+	for name, c := range map[string]struct {
+		renamed control.State
+		want    []string
+	}{
+		"idle":        {control.State{Job: "new"}, []string{"pause", "progress"}},
+		"started":     {control.State{Job: "new", Cursor: "row-7"}, []string{"pause", "progress", "progress"}},
+		"partitioned": {control.State{Job: "new", Partitions: []control.Partition{{}}}, []string{"pause", "progress", "run"}},
+		"paused":      {control.State{Job: "new", Rests: true, Paused: old.Paused}, []string{"progress"}},
+	} {
+		_, steps := MoveProgress("new", c.renamed, old, now)
+		var verbs []string
+		for _, step := range steps {
+			verbs = append(verbs, step.Args[0])
+		}
+		if !slices.Equal(verbs, c.want) {
+			t.Errorf("%s: got the commands %q, want %q", name, verbs, c.want)
+		}
+	}
+}
