@@ -4,7 +4,6 @@ package acceptance
 
 import (
 	"context"
-	"crypto/rand"
 	"slices"
 	"sync"
 	"time"
@@ -18,15 +17,15 @@ type userData struct {
 	calendar func() []simulation.Due
 
 	mu          sync.Mutex
-	keys        map[string]map[string]bool // the idempotency keys with which each row was processed
-	tokens      map[[2]int]int64           // the highest token, by partition and number of partitions
+	counts      map[string]int   // how often each row was processed
+	tokens      map[[2]int]int64 // the highest token, by partition and number of partitions
 	staleTokens int
 	badRow      string
 	failure     error // of badRow
 }
 
 func newUserData(calendar func() []simulation.Due) *userData {
-	return &userData{calendar: calendar, keys: map[string]map[string]bool{}, tokens: map[[2]int]int64{}}
+	return &userData{calendar: calendar, counts: map[string]int{}, tokens: map[[2]int]int64{}}
 }
 
 func utcText(at time.Time) string { return at.UTC().Format(time.RFC3339) }
@@ -64,7 +63,7 @@ func (u *userData) handleInterval(ctx context.Context, run *singleton.Run) error
 	})
 }
 
-// handleTick processes the rows of one due time, and is not idempotent.
+// handleTick processes the rows of one due time.
 func (u *userData) handleTick(ctx context.Context, run *singleton.Run) error {
 	tick := time.Now()
 	if run != nil && !run.Tick.IsZero() {
@@ -74,7 +73,7 @@ func (u *userData) handleTick(ctx context.Context, run *singleton.Run) error {
 
 	dues := u.dues(time.Time{}, tick)
 	for _, row := range rowsOf(dues[len(dues)-1]) {
-		if err := u.handleRow(ctx, row, rand.Text()); err != nil {
+		if err := u.handleRow(ctx, row, ""); err != nil {
 			return err
 		}
 	}
@@ -91,17 +90,15 @@ func (u *userData) compareToken(run *singleton.Run) {
 	u.tokens[partition] = max(u.tokens[partition], run.Token())
 }
 
-func (u *userData) handleRow(_ context.Context, row, key string) error {
+// handleRow ignores the idempotency key, as many handlers do. A key would hide a repeat.
+func (u *userData) handleRow(_ context.Context, row, _ string) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if row == u.badRow {
 		return u.failure
 	}
 
-	if u.keys[row] == nil {
-		u.keys[row] = map[string]bool{}
-	}
-	u.keys[row][key] = true
+	u.counts[row]++
 	return nil
 }
 
@@ -119,7 +116,7 @@ func (u *userData) fix() { u.failAt("", nil) }
 func (u *userData) erase() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	clear(u.keys)
+	clear(u.counts)
 }
 
 // dataAudit classifies the due times so far. The function's log shows an operator the same.
@@ -137,7 +134,7 @@ func (u *userData) audit() dataAudit {
 	for _, due := range dues {
 		var counts []int
 		for _, row := range rowsOf(due) {
-			counts = append(counts, len(u.keys[row]))
+			counts = append(counts, u.counts[row])
 		}
 		if slices.Min(counts) == 0 {
 			a.lost = append(a.lost, due)

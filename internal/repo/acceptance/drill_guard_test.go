@@ -61,7 +61,11 @@ var accidents = []drillPlan{
 		d.TakeMessages()
 		d.Pass(20 * time.Minute)
 		d.Want(exitFailed, "why report#rule/second", noProgressRunbook) // instead of the advice to restore the trigger
-		d.do(regexp.MustCompile(`solotick .* --close .*`).FindString(d.WantMessages("report#rule/second is disabled")))
+		text := d.WantMessages("report#rule/second is disabled")
+		if strings.Contains(text, "continues only if") {
+			d.problem("the alert advises restoring the trigger or copying the progress: %s", text)
+		}
+		d.do(regexp.MustCompile(`solotick .* --close .*`).FindString(text))
 	}},
 	{name: "test-button", kinds: "long", steps: func(d *drill) {
 		for _, at := range []time.Time{simulation.Night, time.Now()} {

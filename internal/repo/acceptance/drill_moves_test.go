@@ -211,7 +211,20 @@ func (d *drill) recoverFromRename() {
 }
 
 func (d *drill) recoverFromDeployedRename() {
-	d.do(d.moveSection("Recover from a rename").next("pause", d.names()))
+	s := d.moveSection("Recover from a rename")
+	names := placeholders{"JOB": d.f.Name, "OLD_JOB": "report", "OLD_LOCK": d.oldLock}
+	d.do(s.next("pause", names))
+
+	pauseOld := s.next("pause", names)
+	if d.Shell("status report").Code != exitCannotRun { // the old job still exists
+		d.do(pauseOld)
+		copySteps := d.moveSection("Copy the progress")
+		copySteps.skipTo("--start-from")
+		d.do(copySteps.next("--start-from", names))
+		d.finishMove()
+		return
+	}
+
 	d.Pass(20*time.Minute - d.step)
 	for _, command := range regexp.MustCompile(`solotick .* --reason rename.*`).FindAllString(d.Shell("why digest").Stdout, -1) {
 		d.do(command)

@@ -143,7 +143,10 @@ func (d *drill) addTick() {
 }
 
 func (d *drill) unblock(flags string) {
-	d.failNextTick(1, simulation.ErrDown)
+	tick := d.failNextTick(1, simulation.ErrDown)
+	if flags == "--skip" {
+		d.warned = append(d.warned, tick) // the rerun of the gap repeats the tick's finished writes
+	}
 	d.do("pause report --reason blocked")
 
 	for _, p := range d.status().Partitions {
