@@ -67,3 +67,6 @@ func IsCached(t *LockTable, name string) bool { return t.cache.entries[name].own
 
 // SetRandom replaces the source of poll jitter.
 func SetRandom(t *LockTable, random func() float64) { t.random = random }
+
+// Reserved returns the names of a lock item's attributes.
+func Reserved() []string { return reserved() }

@@ -26,37 +26,6 @@ func attributeNames(item map[string]types.AttributeValue) string {
 	return strings.Join(names, " ")
 }
 
-// The item format must stay compatible with other clients and existing items.
-func TestItemFormat(t *testing.T) {
-	inWorld(t, func(w *world) {
-		t := w.t
-		l := w.acquire(w.process(lockkit.WithHolderLabel("pod-1"), lockkit.WithTTL("expires", 48*time.Hour)))
-		item := w.item()
-		if got, want := attributeNames(item), "_type at expires fence holder leaseMs owner pk rvn sk"; got != want {
-			t.Errorf("a held lock has %s, want %s", got, want)
-		}
-		for name, want := range map[string]string{"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "owner": l.Owner(), "holder": "pod-1"} {
-			if got, ok := item[name].(*types.AttributeValueMemberS); !ok || got.Value != want {
-				t.Errorf("%s is %v, want the string %q", name, item[name], want)
-			}
-		}
-		now := time.Now()
-		for name, want := range map[string]int64{"fence": l.Token(), "leaseMs": 30000, "expires": now.Add(48 * time.Hour).Unix()} {
-			if got, ok := item[name].(*types.AttributeValueMemberN); !ok || got.Value != strconv.FormatInt(want, 10) {
-				t.Errorf("%s is %v, want the number %d", name, item[name], want)
-			}
-		}
-		at := item["at"].(*types.AttributeValueMemberM).Value
-		if at["owner"].(*types.AttributeValueMemberS).Value != l.Owner() || at["ms"].(*types.AttributeValueMemberN).Value != strconv.FormatInt(now.UnixMilli(), 10) {
-			t.Errorf("at is %v, want the lease's owner and the current time", at)
-		}
-		w.release(l)
-		if got, want := attributeNames(w.item()), "_type expires fence pk rvn sk"; got != want {
-			t.Errorf("a free lock has %s, want %s", got, want)
-		}
-	})
-}
-
 // Attributes of other writers are preserved. The previous holder's attributes are removed.
 func TestAcquirePreservesUnrelatedAttributes(t *testing.T) {
 	inWorld(t, func(w *world) {

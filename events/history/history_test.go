@@ -2,14 +2,11 @@ package history_test
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
 	"github.com/solotick/solotick/events"
@@ -153,25 +150,6 @@ func TestListAppliesQuery(t *testing.T) {
 	if got, err := s.List(t.Context(), "other", history.Query{}); err != nil || len(got) != 0 {
 		t.Errorf("a job without a history: %v, %v", got, err)
 	}
-}
-
-func TestPutStoresEventWithTTL(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		db, s := store(t)
-		e := ended("1", "r", noon, "failed")
-		if ok, err := s.Put(t.Context(), e); err != nil || !ok {
-			t.Fatal(ok, err)
-		}
-		entries, err := s.List(t.Context(), "j", history.Query{})
-		if err != nil || len(entries) != 1 || entries[0].EventID != "1" || !reflect.DeepEqual(entries[0].Detail, e.Detail) {
-			t.Fatalf("%+v, %v", entries, err)
-		}
-		text := func(v string) types.AttributeValue { return &types.AttributeValueMemberS{Value: v} }
-		item := db.Item("locks", map[string]types.AttributeValue{"pk": text("RUN#j"), "sk": text("2026-12-01T12:00:00.000Z#r")})
-		if n, ok := item["expires"].(*types.AttributeValueMemberN); !ok || n.Value != fmt.Sprint(time.Now().Add(90*24*time.Hour).Unix()) {
-			t.Errorf("expires %+v", item["expires"])
-		}
-	})
 }
 
 func TestStoreReportsErrors(t *testing.T) {

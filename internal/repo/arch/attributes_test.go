@@ -24,6 +24,8 @@ func TestEveryLockAttributeIsReservedAndDocumented(t *testing.T) {
 	}
 	files, _ := filepath.Glob(root + "lockkit/singleton/internal/wire/*.go")
 	page, found := read(root+"docs/architecture.md"), 0
+	lockFormat := read(root + "lockkit/format_test.go")
+	jobFormat := read(root + "lockkit/singleton/internal/wire/format_test.go")
 	for _, file := range append(files, root+"lockkit/item.go") {
 		for _, match := range regexp.MustCompile(`\b[Aa]ttr[A-Z]\w* += "(\w+)"`).FindAllStringSubmatch(read(file), -1) {
 			name := match[1]
@@ -33,6 +35,9 @@ func TestEveryLockAttributeIsReservedAndDocumented(t *testing.T) {
 			}
 			if !strings.Contains(page, "| `"+name+"`") && !strings.Contains(page, ", `"+name+"` |") {
 				t.Errorf("add the attribute %q to the table in docs/architecture.md", name)
+			}
+			if key := `"` + name + `":`; !strings.Contains(lockFormat, key) && !strings.Contains(jobFormat, "stored.Item{"+key) {
+				t.Errorf("add a literal of the attribute %q to format_test.go in package wire", name)
 			}
 		}
 	}

@@ -1,0 +1,48 @@
+package lockkit_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/repo/stored"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// Lock clients in other languages also use this format.
+func TestStoredFormatOfLock(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t := w.t
+		now := time.Now()
+		exit := now.Add(time.Minute)
+		expires := now.Add(48 * time.Hour).Unix()
+		locks := w.process(lockkit.WithHolderLabel("pod-1"), lockkit.WithTTL("expires", 48*time.Hour))
+		l := w.acquire(locks, lockkit.Until(exit))
+
+		version, _ := attribute.Text(w.item()["rvn"])
+		held := stored.Item{
+			"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "expires": expires,
+			"owner": l.Owner(), "rvn": version, "fence": l.Token(), "leaseMs": 30000, "holder": "pod-1",
+			"at":    stored.Item{"owner": l.Owner(), "ms": now.UnixMilli()},
+			"until": stored.Item{"owner": l.Owner(), "ms": exit.UnixMilli()},
+		}
+		stored.Equal(t, w.item(), held)
+
+		want := lockkit.Reading{Owner: l.Owner(), Holder: "pod-1", Token: l.Token(), Lease: lease, Sent: time.UnixMilli(now.UnixMilli()), Version: version}
+		if got, err := locks.Read(name, held.SDK()); err != nil || got != want {
+			t.Errorf("got %+v, %v, want %+v", got, err, want)
+		}
+
+		w.release(l)
+		stored.Equal(t, w.item(), stored.Item{"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "expires": expires, "rvn": version, "fence": l.Token()})
+	})
+}
+
+// The format test of package wire has the values of a job's attributes.
+func TestStoredFormatOfAttributeNames(t *testing.T) {
+	const names = "_type owner rvn fence leaseMs holder at until " +
+		"run prev tick t0 gap pending step cursor stop paused chain retry rerun waiting " +
+		"fired ignored restart skipped undone upstream"
+	stored.Values(t, map[string]string{names: strings.Join(lockkit.Reserved(), " ")})
+}
