@@ -19,6 +19,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/period"
 )
 
+const longJob = `{"finishWithin": "1h"}`
+
 // export is a job whose loop writes the rows 0, 1 and 2.
 type export struct {
 	*simulation.Installation
@@ -98,14 +100,27 @@ func (e *export) hours(ctx context.Context, run *singleton.Run) error {
 	})
 }
 
-// failRow makes the next attempts at a row fail.
-func (e *export) failRow(failing, attempts int) {
+// replaceRows is a handler that clears its output before the first page, as the manual advises.
+func (e *export) replaceRows(ctx context.Context, run *singleton.Run) error {
+	if run.Cursor == "" {
+		e.rows = ""
+	}
+	return e.loop(ctx, run)
+}
+
+func (e *export) deploy(spec string) {
+	e.function.Spec = spec
+	e.Deploy(e.function)
+}
+
+// failRow makes the next attempts at a row return an error.
+func (e *export) failRow(failing, attempts int, err error) {
 	e.fault = func(row int) error {
 		if row != failing || attempts == 0 {
 			return nil
 		}
 		attempts--
-		return simulation.ErrDown
+		return err
 	}
 }
 
@@ -121,6 +136,13 @@ func (e *export) wantRows(want string) {
 	if e.rows != want {
 		e.Errorf("got the rows %q, want %q", e.rows, want)
 	}
+}
+
+func (e *export) wantCompleteWithoutAlert() {
+	e.Helper()
+	e.wantRows("012")
+	e.WantMessages()
+	e.Want(0, "status export --check")
 }
 
 // follow runs the printed command that has a flag.

@@ -14,7 +14,7 @@ import (
 func (e *export) closeNotice() {
 	e.Helper()
 	alert := e.WantMessages("export completed despite an error")
-	for _, want := range []string{"may have run twice", "Only if work is missing", simulation.ErrDown.Error()} {
+	for _, want := range []string{"may have run twice", "First deploy the handler without the retry", "Only if work is missing", simulation.ErrDown.Error()} {
 		if !strings.Contains(alert, want) {
 			e.Errorf("the alert lacks %q:\n%s", want, alert)
 		}
@@ -30,7 +30,7 @@ func (e *export) closeNotice() {
 
 func TestRestartIsReportedIfRetrySucceeds(t *testing.T) {
 	forEachLoop(t, func(e *export) {
-		e.failRow(1, 1)
+		e.failRow(1, 1, simulation.ErrDown)
 		e.passTick(retried(e.loop))
 
 		e.wantRows("0012")
@@ -40,7 +40,7 @@ func TestRestartIsReportedIfRetrySucceeds(t *testing.T) {
 
 func TestRestartIsReportedIfEveryAttemptFails(t *testing.T) {
 	forEachLoop(t, func(e *export) {
-		e.failRow(1, 2)
+		e.failRow(1, 2, simulation.ErrDown)
 		e.passTick(retried(e.loop))
 
 		e.wantRows("0012")
@@ -50,7 +50,7 @@ func TestRestartIsReportedIfEveryAttemptFails(t *testing.T) {
 
 func TestRestartIsReportedAfterCommit(t *testing.T) {
 	forEachLoop(t, func(e *export) {
-		e.failRow(1, 1)
+		e.failRow(1, 1, simulation.ErrDown)
 		e.passTick(func(ctx context.Context, run *singleton.Run) error {
 			if err := retried(e.loop)(ctx, run); err != nil {
 				return err
@@ -79,12 +79,10 @@ func TestRestartIsReportedIfKilledInFirstPage(t *testing.T) {
 
 func TestFailuresAtFirstPageAreNotReported(t *testing.T) {
 	forEachLoop(t, func(e *export) {
-		e.failRow(0, 2)
+		e.failRow(0, 2, simulation.ErrDown)
 		e.passTick(retried(e.loop))
 
-		e.wantRows("012")
-		e.WantMessages()
-		e.Want(0, "status export --check")
+		e.wantCompleteWithoutAlert()
 	})
 }
 
@@ -92,10 +90,7 @@ func TestAdviceRestoresOutputOfFinishedLoop(t *testing.T) {
 	forEachLoop(t, func(e *export) {
 		publishErr := simulation.ErrDown
 		handler := func(ctx context.Context, run *singleton.Run) error {
-			if run.Cursor == "" {
-				e.rows = ""
-			}
-			if err := e.loop(ctx, run); err != nil {
+			if err := e.replaceRows(ctx, run); err != nil {
 				return err
 			}
 			return publishErr
@@ -116,8 +111,7 @@ func TestAdviceRestoresOutputOfFinishedLoop(t *testing.T) {
 
 func TestAdviceForLongJobPutsCursorBeforeRetry(t *testing.T) {
 	forEachLoop(t, func(e *export) {
-		e.function.Spec = `{"finishWithin": "1h"}`
-		e.Deploy(e.function)
+		e.deploy(longJob)
 		e.passTick(retried(func(ctx context.Context, run *singleton.Run) error {
 			return errors.Join(e.loop(ctx, run), simulation.ErrDown)
 		}))

@@ -65,10 +65,14 @@ func (r *Run) anyLoop(ctx context.Context, body func() error) (err error) {
 func (r *Run) beginLoop(ctx context.Context) error {
 	earlier := r.transactions.Loop()
 	err := r.transactions.BeginLoop()
+
 	switch {
 	case err == nil && earlier.Failed != nil && r.advanced:
 		r.transactions.RecordRestart(ctx, r.lease, r.restarted(earlier.Failed))
-	case errors.Is(err, txn.ErrYielded) && earlier.Called && r.Cursor == "":
+	case errors.Is(err, txn.ErrYielded) && earlier.Called && r.plan.Cursor == "":
+		if r.advanced { // the next run skips the finished pages, even if the retry has cleared them
+			r.transactions.RecordRestart(ctx, r.lease, r.restartRecord(itemloop.CalledAfterYield))
+		}
 		r.warn("the handler called its loop again after a yield: if it also cleared its output again, this run's pages are lost; remove the retry")
 	}
 	return err
@@ -127,14 +131,17 @@ func (r *Run) ignored(err error) wire.Ignored {
 	return wire.Ignored{Tick: r.plan.Tick, At: time.Now(), Err: r.recordedError(verdict{Failed, err})}
 }
 
-// restarted is like [Run.ignored], for an error after which the handler called its loop again. A tick has
-// one record, so an earlier record takes precedence: it may be about missing pages.
+// restarted is like [Run.ignored], for an error after which the handler called its loop again.
 func (r *Run) restarted(err error) wire.Ignored {
+	cause := wire.ShortenError(r.ignored(err).Err, err, wire.MaxError-len(itemloop.CalledAgain))
+	return r.restartRecord(itemloop.CalledAgain + cause)
+}
+
+// restartRecord returns the record of a loop that the handler called again. A tick has one record, so an
+// earlier record takes precedence: it may be about missing pages.
+func (r *Run) restartRecord(text string) wire.Ignored {
 	if earlier := r.plan.Unrepaired(); earlier.Exists() {
 		return earlier
 	}
-
-	record := r.ignored(err)
-	record.Err = itemloop.CalledAgain + wire.ShortenError(record.Err, err, wire.MaxError-len(itemloop.CalledAgain))
-	return record
+	return wire.Ignored{Tick: r.plan.Tick, At: time.Now(), Err: text}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -63,6 +64,52 @@ func TestRestartDoesNotHideSwallowedError(t *testing.T) {
 				y.deliver(shortJob, dueOn(2), inOrder(ignoring(y.pages(2, 0, y.failsOnce(1, err503))), y.givesUp()))
 			},
 			outcomes: "completed", effects: "p0", state: "done 2, swallowed 2: status 503",
+		},
+	})
+}
+
+func TestRetryAfterYield(t *testing.T) {
+	const notice = "done 2, swallowed 2: the loop restarted after: a yi"
+	yields := func(y *story) singleton.Work { return y.pages(3, yieldingStep) }
+
+	playStories(t, map[string]loopStory{
+		"is reported in a partition": {
+			play: func(y *story) {
+				y.deliver(splitJob, dueOn(2), byPartition(returnsNil, retrying(yields(y))))
+				if i := y.look("job").Ignored; i == nil || !itemloop.WasCalledAfterYield(i.Err) {
+					y.T.Errorf("got the record %+v, want a retry after a yield", i)
+				}
+			},
+			outcomes: "continued completed", effects: "p0 p1 p2", state: "done 2, swallowed 2: partition 1: the loop restarte",
+		},
+		"is reported in a final handler": {
+			final:    func(y *story) singleton.Work { return retrying(yields(y)) },
+			play:     func(y *story) { y.deliver(splitJob, dueOn(2), returnsNil) },
+			outcomes: "continued completed+committed", effects: "p0 p1 p2", state: notice,
+		},
+		"is reported if the retry's context is canceled": {
+			play: func(y *story) {
+				y.deliver(longJob, dueOn(2), func(ctx context.Context, run *singleton.Run) error {
+					attempt, cancel := context.WithCancel(ctx)
+					defer cancel()
+					return retrying(func(_ context.Context, run *singleton.Run) error {
+						defer cancel()
+						return yields(y)(attempt, run)
+					})(ctx, run)
+				})
+			},
+			outcomes: "continued completed+committed", effects: "p0 p1 p2", state: notice,
+		},
+		"is not reported in a resumed run": {
+			play:     func(y *story) { y.deliver(longJob, dueOn(2), unlessResumed(yields(y), retrying(yields(y)))) },
+			outcomes: "continued completed+committed", effects: "p0 p1 p2", state: "done 2",
+		},
+		"loses its notice in a rerun, as the manual warns": {
+			play: func(y *story) {
+				y.deliver(longJob, dueOn(2), retrying(yields(y)))
+				y.deliver(longJob, forcedOn(2, "r1"), retrying(yields(y)))
+			},
+			outcomes: "continued completed+committed continued completed+committed", effects: "p0 p1 p2 p0 p1 p2", state: "done 2",
 		},
 	})
 }

@@ -173,7 +173,7 @@ func TestSecondLoop(t *testing.T) {
 		},
 		"after a yield": {
 			play:     func(y *story) { y.deliver(longJob, dueOn(2), retrying(y.pages(3, yieldingStep))) },
-			outcomes: "continued completed+committed", effects: "p0 p1 p2", state: "done 2",
+			outcomes: "continued completed+committed", effects: "p0 p1 p2", state: "done 2, swallowed 2: the loop restarted after: a yi",
 		},
 		"after a yield of the first run": {
 			play: func(y *story) {

@@ -63,6 +63,9 @@ func (e Entry) TextWith(format func(time.Time) string) string {
 		if e.Ignored.AfterCommit {
 			return fmt.Sprintf("tick %s completed, but its handler failed after Commit: %s", format(e.Last), markTruncated(e.Ignored.Err))
 		}
+		if itemloop.WasCalledAfterYield(e.Ignored.Err) {
+			return fmt.Sprintf("tick %s completed, but its handler called its loop again after a yield, and may have cleared finished pages", format(e.Last))
+		}
 		return fmt.Sprintf("tick %s completed, but its handler ignored an error of its loop: %s", format(e.Last), markTruncated(e.Ignored.Err))
 	case KindSkippedItems:
 		return e.skipsText(format)
@@ -240,6 +243,9 @@ func (e Entry) adviceOfKind() Advice {
 }
 
 func (e Entry) ignoredErrorAdvice() Advice {
+	const removeRetry = "First deploy the handler without the retry."
+	const rerunIfMissing = "Only if work is missing, rerun the tick, which repeats every page:"
+
 	switch {
 	case e.Ignored.AfterCommit && isSecondCommit(e.Ignored.Err):
 		return Advice{
@@ -249,12 +255,20 @@ func (e Entry) ignoredErrorAdvice() Advice {
 		}
 	case e.Ignored.AfterCommit:
 		return Advice{"Code after Commit is not retried, so move it before Commit.", "This rerun repeats the whole tick:"}
+	case itemloop.WasCalledAfterYield(e.Ignored.Err):
+		return Advice{
+			removeRetry,
+			"A rerun with the retry can clear the pages again, and then erases this report.",
+			"Check the tick's output.",
+			rerunIfMissing,
+		}
 	case itemloop.WasCalledAgain(e.Ignored.Err):
 		return Advice{
+			removeRetry, // this record can hide a retry after a yield in the same tick
 			"The handler called its loop again, so pages may have run twice, or be missing.",
 			"Retry inside the page or item function instead, or use RetryAfter.",
 			"Check the tick's output, and remove any duplicates.",
-			"Only if work is missing, rerun the tick, which repeats every page:",
+			rerunIfMissing,
 		}
 	}
 	return Advice{

@@ -53,8 +53,8 @@ func (t *Sequence) BeginLoop() error {
 	return l.refused
 }
 
-// RecordRestart stores the record of a loop that is about to repeat pages, so that a crash cannot hide
-// them. If that write fails, the next transaction or the release stores the record.
+// RecordRestart stores the record of a loop that the handler called again, so that a crash cannot hide the
+// repeated or cleared pages. If that write fails, the next transaction or the release stores the record.
 func (t *Sequence) RecordRestart(ctx context.Context, lease *lockkit.Lease, record wire.Ignored) {
 	t.mu.Lock()
 	needed := record.Exists() && !t.plan.Ignored.Exists()
