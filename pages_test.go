@@ -216,7 +216,7 @@ func TestPagesNamesJobToResetInheritedCursor(t *testing.T) {
 		tick := singletontest.At(time.Now())
 		w.Deliver(job.Spec{Name: "split"}, storing("text"), tick)
 		e := w.Finish(job.Spec{Name: "split", FinishWithin: time.Minute, Partitions: 3}, onePage, tick)[1]
-		if want := "progress split --clear-cursor"; !strings.HasSuffix(e.String(), want) {
+		if want := "progress split --clear-cursor --reason ..."; !strings.HasSuffix(e.String(), want) {
 			t.Errorf("got %s, want suffix %q", e, want)
 		}
 	}, singletontest.Final(onePage))

@@ -3,6 +3,7 @@ package retries
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -106,6 +107,27 @@ func TestAdviceRestoresOutputOfFinishedLoop(t *testing.T) {
 
 		e.wantRows("012")
 		e.Want(0, "status export --check")
+	})
+}
+
+func TestRestartCommandInErrorRunsWithoutTerminal(t *testing.T) {
+	forEachLoop(t, func(e *export) {
+		var runErr error
+		e.passTick(func(ctx context.Context, run *singleton.Run) error {
+			_ = e.replaceRows(ctx, run)
+			runErr = e.replaceRows(ctx, run)
+			return runErr
+		})
+		e.wantRows("")
+
+		_, advice, _ := strings.Cut(fmt.Sprint(runErr), "from its first page with: ")
+		command, _, _ := strings.Cut(advice, ". If the first loop")
+		e.Answers = ""
+		e.function.Work = e.replaceRows
+		e.follow(simulation.Output{Stdout: command}, "--clear-cursor")
+		e.follow(e.Shell("why export"), "run export")
+
+		e.wantRows("012")
 	})
 }
 

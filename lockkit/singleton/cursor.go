@@ -48,7 +48,7 @@ func restartCommand(run *Run) string {
 	if run.plan.Kind == plan.Partition && run.position() != run.plan.Parts.Inherited { // an inherited cursor is on the job's item
 		words = append(words, "--partition", strconv.Itoa(run.Partition))
 	}
-	return run.solotick.Command(words...)
+	return run.solotick.Command(append(words, "--reason", "...")...)
 }
 
 func isZeroCursor[C any](next C) bool {
