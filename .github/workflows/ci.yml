@@ -63,7 +63,7 @@ jobs:
       matrix:
         group: [lint, test, race, integration, deploy]
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 60 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 60 }}
     # .ci/run needs Debian, Rust and root. SYS_ADMIN lets it create a network namespace,
     # and SYS_PTRACE lets it attach a debugger.
     container:
