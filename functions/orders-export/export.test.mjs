@@ -45,6 +45,8 @@ before(async () => {
   await new Promise((listening) => server.listen(0, "127.0.0.1", () => listening(undefined)));
   const address = server.address();
   const url = `http://127.0.0.1:${address && typeof address === "object" ? address.port : ""}`;
+  // A profile, or an endpoint for one service, would override these variables.
+  for (const name of Object.keys(process.env)) if (name.startsWith("AWS_")) delete process.env[name];
   Object.assign(process.env, {
     AWS_REGION: "eu-central-1", AWS_ACCESS_KEY_ID: "local", AWS_SECRET_ACCESS_KEY: "local", AWS_ENDPOINT_URL: url,
     SOLOTICK_ORDERS_TABLE: "orders", SOLOTICK_EXPORT_BUCKET: "exports",

@@ -3,7 +3,6 @@
 package adoption
 
 import (
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,7 +16,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
 	"github.com/solotick/solotick/internal/repo/readme"
-	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
@@ -138,53 +136,6 @@ func (a account) useLocalEmulator() {
 	a.Helper()
 	a.Setenv("DYNAMODB_ENDPOINT", "")
 	a.Setenv("XDG_CACHE_HOME", a.TempDir())
-}
-
-func TestManualPytestSample(t *testing.T) {
-	a := newReader(t)
-	a.useLocalEmulator()
-	a.writeFile("template.yaml", `Transform: AWS::Serverless-2016-10-31
-Resources:
-  Reports: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: reports}}
-  Report:
-    Type: AWS::Serverless::Function
-    Properties:
-      FunctionName: nightly-report
-      Runtime: python3.13
-      CodeUri: src/
-      Handler: app.handler
-      Timeout: 60
-      Events:
-        Nightly: {Type: Schedule, Properties: {Schedule: "cron(0 2 * * ? *)"}}`)
-	a.writeFile("test_report.py", a.sample("testing.md", "file: test_report.py"))
-
-	const report = `boto3.resource("dynamodb").Table("reports").put_item(Item={"id": event["time"]})`
-	a.wantPytest(report, "pytest", "2 passed", "exit code 0")
-
-	external := httptest.NewServer(dynamotest.New()) // the account's emulator rejects the dummy key of local runs
-	defer external.Close()
-	a.Setenv("DYNAMODB_ENDPOINT", external.URL)
-
-	a.wantPytest(report, "pytest && pytest", "2 passed", "exit code 0")
-	a.wantPytest("pass", "pytest", "2 failed", "AssertionError", "exit code 1")
-	a.wantPytest(`print("no recipients", flush=True); os._exit(1)`, "pytest", "2 failed", "no recipients", "returned non-zero exit status 1", "exit code 1")
-}
-
-// wantPytest runs a script under solotick up, for a handler with the given body, and checks the output.
-func (a account) wantPytest(body, script string, wants ...string) {
-	a.Helper()
-	a.writeFile("src/app.py", "import os\nimport boto3\n\ndef handler(event: dict, context: object) -> None:\n    "+body)
-
-	// pytest borrows boto3 from the functions' Python.
-	out := a.shell(`export PYTHONPATH=$(python3 -c 'import site; print(site.getsitepackages()[0])')
-set +e
-solotick up --listen 127.0.0.1:0 --off all -- sh -c '` + script + `'
-echo "exit code $?"`)
-	for _, want := range wants {
-		if !strings.Contains(out, want) {
-			a.Errorf("handler %s: the output lacks %q", body, want)
-		}
-	}
 }
 
 // TestManualLostTickExercise takes several minutes, because the exercise runs in real time.

@@ -5,6 +5,7 @@ package starter
 import (
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -31,10 +32,14 @@ func TestLaterStepsIntegrationSuite(t *testing.T) {
 	u.save(sample, readme.Block(u, testingGuide, "file: "+sample)+"\n")
 	suite := readme.Block(u, testingGuide, "commands: job on DynamoDB Local")
 
+	u.subtest("without up", (*user).checkSuiteNeedsUp)
+
 	u.sh(suite + " -count=2")
 	if got := commits.Load(); got != 4 {
 		t.Errorf("the server got %d commits, want 4: two tests, twice", got)
 	}
+
+	u.subtest("crash", (*user).checkReadmeCrashCommand)
 
 	u.replace(handler, `"context"`, `$0; "log"; "os"`)
 	u.replace(handler, `return run\.Commit`, `if os.Getenv("BUG") == "fatal" { log.Fatal("no quota configured") }
@@ -59,6 +64,43 @@ func TestLaterStepsIntegrationSuite(t *testing.T) {
 	u.must(err)
 	if len(tables.TableNames) > 0 {
 		t.Errorf("the server still has the tables %v", tables.TableNames)
+	}
+}
+
+// checkSuiteNeedsUp runs the sample as an editor does, in a shell that can have real credentials.
+func (u *user) checkSuiteNeedsUp() {
+	const test = " go test -tags e2e -count=1 ./e2e"
+
+	var requests atomic.Int64
+	recorder := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requests.Add(1)
+		w.WriteHeader(http.StatusBadRequest) // the SDK does not retry this status
+	}))
+	defer recorder.Close()
+	u.env = append(u.env, "AWS_ENDPOINT_URL="+recorder.URL, "DYNAMODB_ENDPOINT=")
+
+	for _, variables := range []string{"AWS_SECRET_ACCESS_KEY=other", "AWS_SECRET_ACCESS_KEY=other SOLOTICK_STACK=local"} {
+		u.wantFailure(variables+test, "solotick up")
+		if got := requests.Swap(0); got != 0 {
+			u.Errorf("%s: the tests sent %d requests, want 0", variables, got)
+		}
+	}
+
+	u.wantFailure("AWS_SECRET_ACCESS_KEY=local"+test, "PutItem")
+	if requests.Load() == 0 {
+		u.Error("with the key of solotick up, no request reached the server, so this test proves nothing")
+	}
+}
+
+// checkReadmeCrashCommand runs the generated README's command on a handler that writes.
+func (u *user) checkReadmeCrashCommand() {
+	command := regexp.MustCompile("solotick invoke [^`]*--crash").FindString(u.read("README.md"))
+	if command == "" {
+		u.Fatal("the README does not name --crash")
+	}
+
+	if out := u.sh("env -u DYNAMODB_ENDPOINT " + command + " --schema tables.json 2>&1"); !strings.Contains(out, "recovered") {
+		u.Error("the job did not recover from a crash")
 	}
 }
 
