@@ -1,7 +1,23 @@
-// Package lockkit provides leases on named locks in a DynamoDB table. A lease is a lock that
-// expires unless its holder renews it. Each lease has a fencing token, an increasing number
-// that lets a data store reject writes from earlier holders. A contender is a process that is
-// trying to acquire the lock. If the holder stops renewing, a contender takes over.
+// Package lockkit provides leases on named locks in a DynamoDB table. This function locks one
+// customer while it writes:
+//
+//	func save(ctx context.Context, locks *lockkit.LockTable, customer string, put *types.Put) error {
+//		waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+//		defer stopWaiting()
+//		lease, err := locks.Acquire(waiting, "customer/"+customer, 10*time.Second)
+//		if err != nil {
+//			return err
+//		}
+//		defer lease.Release(ctx)
+//
+//		// If the write depends on stored data, read that data here, with ConsistentRead.
+//		return lease.Write(ctx, types.TransactWriteItem{Put: put}) // rejected after a takeover
+//	}
+//
+// A lease is a lock that expires unless its holder renews it. Each lease has a fencing token, an
+// increasing number that lets a data store reject writes from earlier holders. A contender is a
+// process that is trying to acquire the lock. If the holder stops renewing, a contender takes over,
+// which can take a whole lease.
 //
 // LockTable and Lease are safe for concurrent use. The guides are docs/lock.md, docs/fencing.md and
 // docs/election.md.

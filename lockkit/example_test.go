@@ -40,7 +40,9 @@ func Example() {
 		panic(err)
 	}
 
-	lease, err := locks.Acquire(ctx, "customer/ada", 10*time.Second)
+	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+	defer stopWaiting()
+	lease, err := locks.Acquire(waiting, "customer/ada", 10*time.Second)
 	if err != nil {
 		panic(err)
 	}
