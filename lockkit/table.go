@@ -94,6 +94,8 @@ func WithHolderLabel(label string) Option {
 // attribute to the current time plus the retention period, in Unix seconds. You must enable time
 // to live for that attribute on the table.
 //
+// If a resource stores a lock's tokens, acquire that lock with [WithoutTTL]. See [Lease.Token].
+//
 // A retention of 0 means 30 days, and the minimum is [MaxLease]. An empty attribute disables
 // the option.
 //

@@ -42,6 +42,7 @@ func start() error {
 
 // customerLocks is also safe in a job. NewFromEnv needs SOLOTICK_LOCK_TABLE, which would move the job's own lock.
 // A clock that is wrong by more than 5 seconds can replace a live holder. Write then rejects that holder.
+// If you send lease.Token() to a data store, pass lockkit.WithoutTTL() to Acquire: the lock's item stores the last token.
 func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
 	return lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
 		lockkit.WithAdaptivePolling(),               // notices a release quickly

@@ -15,10 +15,20 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// The testing guide's test of the lock sample passes in memory, and against a server.
+// The lock sample's tests, including the one in the testing guide, accept only correct handlers.
 func TestCreditTestSample(t *testing.T) {
 	slow.SkipIfShort(t)
 	executable := buildCreditTest(t)
+
+	t.Run("unedited", func(t *testing.T) { checkUneditedCredit(t, executable) })
+	for _, edit := range creditEdits {
+		t.Run(edit.name, func(t *testing.T) { edit.check(t, executable) })
+	}
+}
+
+// checkUneditedCredit runs all the tests in memory, and then with a server.
+func checkUneditedCredit(t *testing.T, executable string) {
+	t.Helper()
 	db, address := serve(t)
 
 	for _, endpoint := range []string{"", "http://" + address} {
@@ -45,7 +55,7 @@ func TestCreditTestSample(t *testing.T) {
 	}
 }
 
-// buildCreditTest compiles the guide's test with the example, without changing the source tree.
+// buildCreditTest compiles the guide's test with the editable example and its tests, without changing the source tree.
 func buildCreditTest(t *testing.T) (executable string) {
 	t.Helper()
 	example, err := filepath.Abs(filepath.Dir("../../../" + creditExample))
@@ -54,21 +64,25 @@ func buildCreditTest(t *testing.T) (executable string) {
 	}
 
 	dir := t.TempDir()
-	source := filepath.Join(dir, "main_test.go")
-	overlay := filepath.Join(dir, "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(example, "main_test.go"): source}})
+	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{
+		filepath.Join(example, "main.go"):      filepath.Join(dir, "main.go"),
+		filepath.Join(example, "main_test.go"): filepath.Join(dir, "main_test.go"),
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	code := Block(t, "../../../docs/testing.md", "file: credit/main_test.go")
-	for path, content := range map[string][]byte{source: []byte(code), overlay: replace} {
-		if err := os.WriteFile(path, content, 0o600); err != nil {
+	for name, content := range map[string]string{
+		"main.go":      editableCredit(t),
+		"main_test.go": Block(t, "../../../docs/testing.md", "file: credit/main_test.go"),
+		"overlay.json": string(overlay),
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 
 	executable = filepath.Join(dir, "credit.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", executable, example)
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", filepath.Join(dir, "overlay.json"), "-o", executable, example)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
