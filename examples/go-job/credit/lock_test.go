@@ -31,8 +31,8 @@ func TestStalledCaller(t *testing.T) {
 		requests = s.Requests()
 	})
 
-	for i, request := range requests {
-		t.Run("before "+request.String(), func(t *testing.T) {
+	for i := range requests {
+		t.Run("before "+requests[i].String(), func(t *testing.T) {
 			simulate(t, func(s *shop) {
 				first, second := s.Process(), s.Process()
 				stall := beforeRequest(i, func() {
