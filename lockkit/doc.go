@@ -1,7 +1,7 @@
 // Package lockkit provides leases on named locks in a DynamoDB table. This function locks one
-// customer while it writes:
+// customer, calls change to read the customer's data and compute a new item, and writes that item:
 //
-//	func save(ctx context.Context, locks *lockkit.LockTable, customer string, put *types.Put) error {
+//	func update(ctx context.Context, locks *lockkit.LockTable, customer string, change func() (*types.Put, error)) error {
 //		waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
 //		defer stopWaiting()
 //		lease, err := locks.Acquire(waiting, "customer/"+customer, 10*time.Second)
@@ -10,7 +10,11 @@
 //		}
 //		defer lease.Release(ctx)
 //
-//		// If the write depends on stored data, read that data here, with ConsistentRead.
+//		// Read only after Acquire, and with ConsistentRead, or you can overwrite another holder's write.
+//		put, err := change()
+//		if err != nil {
+//			return err
+//		}
 //		return lease.Write(ctx, types.TransactWriteItem{Put: put}) // rejected after a takeover
 //	}
 //

@@ -16,8 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// save is a copy of the function in the package overview.
-func save(ctx context.Context, locks *lockkit.LockTable, customer string, put *types.Put) error {
+// update is a copy of the function in the package overview.
+func update(ctx context.Context, locks *lockkit.LockTable, customer string, change func() (*types.Put, error)) error {
 	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
 	defer stopWaiting()
 	lease, err := locks.Acquire(waiting, "customer/"+customer, 10*time.Second)
@@ -26,7 +26,11 @@ func save(ctx context.Context, locks *lockkit.LockTable, customer string, put *t
 	}
 	defer lease.Release(ctx)
 
-	// If the write depends on stored data, read that data here, with ConsistentRead.
+	// Read only after Acquire, and with ConsistentRead, or you can overwrite another holder's write.
+	put, err := change()
+	if err != nil {
+		return err
+	}
 	return lease.Write(ctx, types.TransactWriteItem{Put: put}) // rejected after a takeover
 }
 
@@ -41,7 +45,7 @@ func TestOverviewCopyMatches(t *testing.T) {
 	}
 
 	uncommented := regexp.MustCompile(`(?m)^//\t?`).ReplaceAllString(string(overview), "")
-	code := regexp.MustCompile(`(?s)func save.*?\n}\n`).FindString(uncommented)
+	code := regexp.MustCompile(`(?s)func update.*?\n}\n`).FindString(uncommented)
 	if code == "" || !strings.Contains(string(copied), code) {
 		t.Errorf("copy this code to doc_test.go:\n%s", code)
 	}
@@ -62,7 +66,8 @@ func TestOverviewTakesOverWritesAndReleases(t *testing.T) {
 		}
 
 		profile := lockkit.Item{"pk": attribute.String("CUSTOMER#ada"), "sk": attribute.String("PROFILE")}
-		if err := save(ctx, locks, "ada", &types.Put{TableName: new("shop"), Item: profile}); err != nil {
+		change := func() (*types.Put, error) { return &types.Put{TableName: new("shop"), Item: profile}, nil }
+		if err := update(ctx, locks, "ada", change); err != nil {
 			t.Fatal(err)
 		}
 
