@@ -127,9 +127,9 @@ func (m Messages) report(ctx context.Context, o *Observer, c *check) ([]slog.Att
 		count[u.After.State]++
 	}
 	counts := []slog.Attr{slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
-	reopened := m.events.queue(ctx, c, ch.updates)
 
-	box := &outbox{known: c.known, publish: ch.publish, storeOnly: slices.Concat(ch.storeOnly, reopened)}
+	box := &outbox{known: c.known, publish: ch.publish, storeOnly: ch.storeOnly}
+	m.events.queue(ctx, c, ch.updates, box)
 	if box.empty() {
 		return counts, nil
 	}

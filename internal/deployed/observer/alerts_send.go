@@ -31,6 +31,9 @@ const (
 type outbox struct {
 	known              map[string]alert.Record // the stored records that the report was based on
 	publish, storeOnly []alert.Record
+	// repeat has the locks of the notices whose event may not be queued. Their records are published but not
+	// stored, so that the next check finds those notices again.
+	repeat []string
 }
 
 func (b *outbox) size() int { return len(b.publish) + len(b.storeOnly) }
@@ -96,7 +99,7 @@ func (m Messages) takeTurn(ctx context.Context, o *Observer, box *outbox, budget
 			if batches[0][0].CanWait() && time.Since(began) >= budget {
 				break
 			}
-			failures = append(failures, m.publish(ctx, o, batches[0]))
+			failures = append(failures, m.publish(ctx, o, batches[0], box.repeat))
 			batches = batches[1:]
 			sent = true
 		}
@@ -112,13 +115,21 @@ func (m Messages) takeTurn(ctx context.Context, o *Observer, box *outbox, budget
 
 // publish sends one SNS message for a batch of jobs. It then saves their states, so that the next
 // poll does not repeat the alert. If the message fails, it saves nothing, so the next poll retries.
-func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record) error {
-	if err := m.Publisher.Publish(ctx, batch); err != nil {
+// It never saves the states of the locks in repeat.
+func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record, repeat []string) error {
+	sendCtx, cancel := context.WithTimeout(ctx, requestTimeout) // leaves time for the turn's other messages
+	defer cancel()
+	if err := m.Publisher.Publish(sendCtx, batch); err != nil {
 		return err
 	}
+
 	errs := writeEach(ctx, batch, func(r alert.Record) error {
 		change, reason := r.Change()
 		o.Logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", change.String()), slog.String("reason", reason))
+		if slices.Contains(repeat, r.Job.Name) {
+			return nil
+		}
+
 		// Mark the job as disabled. If it reappears, the ticks during its absence then do not count
 		// as missed.
 		if r.State == alert.Disappeared {
