@@ -67,8 +67,11 @@
 //
 // A project stack cannot change the policy of a resource that you import.
 //
+//   - Import an encrypted topic with [awssns.Topic_FromTopicAttributes], and set KeyArn. Otherwise the
+//     observer's role cannot use the key, and no job's alert reaches the topic.
 //   - For an imported topic and its KMS key, allow cloudwatch.amazonaws.com to use sns:Publish,
-//     kms:Decrypt and kms:GenerateDataKey*. The key alias/aws/sns does not work.
+//     kms:Decrypt and kms:GenerateDataKey*. If they are in another account, also allow the observer's
+//     role. The key alias/aws/sns does not work.
 //   - For an imported [Hosting.EncryptionKey], allow logs.REGION.amazonaws.com and
 //     events.amazonaws.com to use kms:Encrypt, kms:Decrypt, kms:ReEncrypt* and kms:GenerateDataKey*.
 //     CloudWatch Logs also needs kms:Describe*.

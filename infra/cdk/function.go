@@ -116,7 +116,25 @@ func (p *FunctionProps) create(scope constructs.Construct, failed awssqs.Queue) 
 		EnvironmentEncryption: p.EncryptionKey,
 		Vpc:                   p.Vpc, VpcSubnets: p.VpcSubnets, SecurityGroups: groups,
 	})
+	allowLongTimeout(f)
 	return &Function{Construct: scope, Lambda: f, Logs: logs, Failed: failed}
+}
+
+// The longest timeouts of a function without a capacity provider.
+const (
+	maxTimeoutInCDK    = 15 * time.Minute
+	maxTimeoutOnLambda = 30 * time.Minute
+)
+
+// allowLongTimeout acknowledges the CDK's rule E3717 if the function's timeout is valid only under Lambda's current
+// limit. The rule has the former limit, and the CDK's recommended feature flags make its finding an error.
+func allowLongTimeout(f awslambda.Function) {
+	if t := timeout(f); t > maxTimeoutInCDK && t <= maxTimeoutOnLambda {
+		awscdk.Validations_Of(f).Acknowledge(&awscdk.Acknowledgment{
+			Id:     jsii.String("CloudFormation-Validate::E3717"),
+			Reason: jsii.String("Lambda allows a timeout of up to 30 minutes"),
+		})
+	}
 }
 
 // role creates a minimal execution role. The AWS managed policies would allow writes to every

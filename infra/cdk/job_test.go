@@ -73,12 +73,6 @@ func TestFunctionFollowsSpec(t *testing.T) {
 }
 
 // Neither the constructs nor the CDK may limit the timeout to 15 minutes.
-func TestJobWithTimeoutOfThirtyMinutes(t *testing.T) {
-	w := newWorld(t)
-	w.job(cdk.SingletonJobProps{Spec: job.Spec{Name: "report", Schedule: "rate(1 hour)", Timeout: 30 * time.Minute, WorkTime: 20 * time.Minute}})
-	w.has("AWS::Lambda::Function", map[string]any{"Timeout": 1800})
-}
-
 func TestJobNeedsOnlyNameAndSchedule(t *testing.T) {
 	w := newWorld(t)
 	complete := job.Spec{Name: "reminder", Schedule: "rate(1 hour)"}

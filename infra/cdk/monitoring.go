@@ -31,9 +31,9 @@ type MonitoringProps struct {
 	// Topic receives alarm notifications. If it is nil, `solotick check` fails because the
 	// alarms notify no one.
 	//
-	// The construct grants CloudWatch access to a topic and key defined in this app. An imported
-	// topic must allow sns:Publish for cloudwatch.amazonaws.com, and an imported key must allow
-	// kms:Decrypt and kms:GenerateDataKey*. The alias/aws/sns key cannot be used.
+	// The construct grants access to a topic and key defined in this app. Import an encrypted topic
+	// with its KeyArn, so that the observer can publish. For the policies of an imported topic and
+	// key, see "Imported resources" in the package comment.
 	Topic awssns.ITopic
 	// Command is the command prefix in alarm descriptions. The default is "solotick --stack
 	// NAME --region REGION", which requires [NewManifest] in the same stack.

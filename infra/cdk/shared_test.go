@@ -122,3 +122,21 @@ func TestAlertAfterReachesObserverAndManifest(t *testing.T) {
 	}
 	assertions.Annotations_FromStack(w.stack).HasWarning(new("/stack/invalid"), assertions.Match_StringLikeRegexp(new("invalid SOLOTICK_ALERT_AFTER")))
 }
+
+// The package comment tells users to import an encrypted topic in this way.
+func TestObserverCanUseKeyOfImportedTopic(t *testing.T) {
+	const key = "arn:aws:kms:eu-central-1:123456789012:key/11111111-2222-3333-4444-555555555555"
+	w, p := emptyWorld(t)
+	p.Topic = awssns.Topic_FromTopicAttributes(w.stack, new("OnCall"), &awssns.TopicAttributes{
+		TopicArn: new("arn:aws:sns:eu-central-1:123456789012:on-call"),
+		KeyArn:   new(key),
+	})
+	d := w.deployment(p)
+
+	w.has("AWS::IAM::Policy", map[string]any{
+		"Roles": []any{w.stack.Resolve(d.Observer.Lambda.Role().RoleName())},
+		"PolicyDocument": map[string]any{"Statement": assertions.Match_ArrayWith(&[]any{
+			map[string]any{"Effect": "Allow", "Action": []any{"kms:Decrypt", "kms:GenerateDataKey*"}, "Resource": key},
+		})},
+	})
+}

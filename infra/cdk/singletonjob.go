@@ -142,6 +142,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		j.Logs = f.Logs
 	} else {
 		p.configureFunction(j.Failed)
+		allowLongTimeout(p.Function)
 		j.Function = p.Function
 		j.Logs = p.FunctionLogs
 	}

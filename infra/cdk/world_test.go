@@ -42,8 +42,14 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	// Skip CloudFormation validation. A test in package app validates the whole template.
-	app := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), BuiltinCloudFormationValidation: jsii.Bool(false)})
+	// Skip CloudFormation validation, which is slow. The tests with [newProjectWorld] run it.
+	return newWorldWith(t, awscdk.AppProps{BuiltinCloudFormationValidation: jsii.Bool(false)})
+}
+
+func newWorldWith(t *testing.T, props awscdk.AppProps) *world {
+	t.Helper()
+	props.Outdir = jsii.String(t.TempDir())
+	app := awscdk.NewApp(&props)
 	w := &world{T: t, stack: awscdk.NewStack(app, jsii.String("stack"), nil), code: t.TempDir()}
 	if err := writeExecutable(filepath.Join(w.code, "bootstrap"), []byte("#!/bin/sh\n")); err != nil {
 		t.Fatal(err)
