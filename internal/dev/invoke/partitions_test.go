@@ -42,7 +42,7 @@ func TestComparisonFindsLostAndRepeatedWork(t *testing.T) {
 		// These jobs are correct.
 		{mode: "increment, segment", partitions: 4},
 		{mode: "increment, owns", partitions: 4},
-		{mode: "increment, segment, short pages", partitions: 2},
+		{mode: "increment, segment, short pages", partitions: 4},
 		{mode: "increment, segment, count pages", partitions: 4},
 		{mode: "segment, total", partitions: 4},
 		{mode: "segment, subtotals", partitions: 4},
