@@ -6,10 +6,14 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/conditional"
@@ -144,17 +148,34 @@ func Read[T any](ctx context.Context, t Table, key string) (value T, _ error) {
 func (t Table) TakeTurn(ctx context.Context, partition, sort string, after, until time.Time) (bool, error) {
 	item := t.Key(partition, sort)
 	item[attrUntil] = attribute.Number(until.UnixMilli())
+
+	attempts := 0
+	countAttempts := func(o *dynamodb.Options) {
+		client := o.HTTPClient
+		o.HTTPClient = smithyhttp.ClientDoFunc(func(r *http.Request) (*http.Response, error) {
+			attempts++
+			return client.Do(r)
+		})
+	}
+
 	err := t.send(ctx, func(ctx context.Context) error {
 		_, err := t.Client.PutItem(ctx, &dynamodb.PutItemInput{
 			TableName: &t.Name, Item: item, ConditionExpression: new("attribute_not_exists(#until) OR #until <= :after"),
 			ExpressionAttributeNames: map[string]string{"#until": attrUntil}, ExpressionAttributeValues: lockkit.Item{":after": attribute.Number(after.UnixMilli())},
-		})
+			ReturnValuesOnConditionCheckFailure: types.ReturnValuesOnConditionCheckFailureAllOld,
+		}, countAttempts)
 		return err
 	})
-	if conditional.Failed(err) {
-		return false, nil
+	conflict, failed := errors.AsType[*conditional.ConflictError](err)
+	if !failed {
+		return err == nil, err
 	}
-	return err == nil, err
+
+	// A retry fails its condition if an earlier attempt was applied. The stored end alone does not show that,
+	// because another instance can choose the same millisecond. If that coincides with a retry, both instances
+	// get the turn, which only repeats a message or a search.
+	stored, _ := attribute.Integer(conflict.Item[attrUntil])
+	return attempts > 1 && stored == until.UnixMilli(), nil
 }
 
 // EndTurn deletes the turn that lasts until the given time. If the request fails, the turn expires.
