@@ -31,8 +31,8 @@ const (
 type outbox struct {
 	known              map[string]alert.Record // the stored records that the report was based on
 	publish, storeOnly []alert.Record
-	// repeat has the locks of the notices whose event may not be queued. Their records are published but not
-	// stored, so that the next check finds those notices again.
+	// repeat has the locks of the alerts whose event may not be queued. Their records are published but not
+	// stored, so that the next check finds those alerts again.
 	repeat []string
 }
 

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/alert"
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/overdue"
@@ -35,6 +37,16 @@ type observerRequest struct {
 func (r observerRequest) isWrite() bool {
 	return strings.HasPrefix(r.name, "PutItem") || strings.HasPrefix(r.name, "UpdateItem") || strings.HasPrefix(r.name, "DeleteItem")
 }
+
+// isRetried reports whether the observer repeats the request in the same check if it gets no response.
+func (r observerRequest) isRetried() bool {
+	leftToNextCheck := []string{"PutEvents", "/tags/", "/invocations"}
+	contains := func(part string) bool { return strings.Contains(r.name, part) }
+	return r.name != publishRequest && !slices.ContainsFunc(leftToNextCheck, contains)
+}
+
+// publishRequest is the name of a request to SNS.
+const publishRequest = "POST /"
 
 // stall withholds the response to one of the observer's requests. The zero value only records the requests.
 type stall struct {
@@ -142,9 +154,14 @@ func (sc stallScenario) prepare(s *simulation.Installation, st *stall) (jobs []s
 // observedAt matches the times in a ledger that a stall delays.
 var observedAt = regexp.MustCompile(`"(passed|checked)":\d+`)
 
-// run delivers the events and makes two checks. It returns the distinct messages, alert events, history
-// entries and ledgers.
-func (sc stallScenario) run(t *testing.T, st *stall) (results []string) {
+// stallOutcome has a scenario's results after each of two checks, and the duration of the first check.
+type stallOutcome struct {
+	first, second []string
+	took          time.Duration
+}
+
+// run delivers the events and makes two checks. The stall ends after the first check.
+func (sc stallScenario) run(t *testing.T, st *stall) (out stallOutcome) {
 	t.Helper()
 	simulation.Run(t, sc.options, func(s *simulation.Installation) {
 		jobs, endStall := sc.prepare(s, st)
@@ -155,43 +172,66 @@ func (sc stallScenario) run(t *testing.T, st *stall) (results []string) {
 		}
 		s.Until(start.Add(overdue.Every))
 		_ = s.Check() // the results must not depend on Lambda's retry
+		out.took = time.Since(start) - overdue.Every
 		endStall()
+		out.first = stallResults(s, jobs)
+		for _, r := range st.seen {
+			if strings.HasSuffix(r.name, "/invocations") {
+				out.first = append(out.first, "request "+r.name)
+			}
+		}
 
 		s.Until(start.Add(2 * overdue.Every))
 		s.Must(s.Check())
-
-		for _, m := range s.Messages() {
-			results = append(results, "message "+m.Subject+"\n"+m.Text)
-		}
-		for _, e := range s.Alerts() {
-			results = append(results, fmt.Sprint("event ", e.Action, " ", e.Job, " ", e.State))
-		}
-		for _, name := range jobs {
-			entries, err := s.History.List(s.Context(), name, history.Query{})
-			s.Must(err)
-			for _, e := range entries {
-				results = append(results, fmt.Sprint("history ", name, " ", e.Detail.DetailType(), " ", e.Detail.About().Tick))
-			}
-
-			ledger, err := s.Observer.Records.Ledger(s.Context(), name, true)
-			s.Must(err)
-			results = append(results, "ledger "+name+" "+observedAt.ReplaceAllString(fmt.Sprint(ledger), "$1"))
-		}
+		out.second = stallResults(s, jobs)
 	})
+	return out
+}
+
+// stallResults returns the distinct messages, alert events, history entries and ledgers.
+func stallResults(s *simulation.Installation, jobs []string) (results []string) {
+	for _, m := range s.Messages() {
+		results = append(results, "message "+m.Subject+"\n"+m.Text)
+	}
+	for _, e := range s.Alerts() {
+		results = append(results, fmt.Sprint("event ", e.Action, " ", e.Job, " ", e.State))
+	}
+	for _, name := range jobs {
+		entries, err := s.History.List(s.Context(), name, history.Query{})
+		s.Must(err)
+		for _, e := range entries {
+			results = append(results, fmt.Sprint("history ", name, " ", e.Detail.DetailType(), " ", e.Detail.About().Tick))
+		}
+
+		ledger, err := s.Observer.Records.Ledger(s.Context(), name, true)
+		s.Must(err)
+		results = append(results, "ledger "+name+" "+observedAt.ReplaceAllString(fmt.Sprint(ledger), "$1"))
+	}
 
 	slices.Sort(results)
 	return slices.Compact(results)
 }
 
-// stalledInstallation has a job that pages, and two jobs with a notice.
+// stalledInstallation has a job that pages, a job whose open incident gets another trigger, and two jobs with a notice.
 var stalledInstallation = stallScenario{
 	options: simulation.Options{Manual: true},
-	want:    []string{"broken is", "event trigger broken", "event notice gappy missed_ticks", "event notice removed disappeared", "history"},
+	want: []string{
+		"broken is", "event trigger broken", "event trigger blocked disabled", "event trigger blocked failing",
+		"event notice gappy missed_ticks", "event notice removed disappeared", "history",
+	},
 	setUp: func(s *simulation.Installation) (jobs []string) {
 		broken := s.Deploy(&simulation.Function{Name: "broken", Schedule: simulation.Nightly, Fails: true, Scheduler: true})
 		gappy := s.Deploy(&simulation.Function{Name: "gappy", Schedule: simulation.Hourly})
 		removed := s.Deploy(&simulation.Function{Name: "removed", Schedule: simulation.Hourly})
+		blocked := s.Deploy(&simulation.Function{Name: "blocked", Schedule: simulation.Nightly})
 		s.Must(s.Check())
+
+		s.Disable(blocked.Name)
+		s.Pass(alert.Cooldown)
+		s.Must(s.Check())
+		s.WantMessages("blocked is disabled")
+		blocked.Spec = `{"lease":"invalid"}`
+		s.Deploy(blocked)
 
 		s.Fire(gappy.Name, simulation.Night.Add(time.Hour)) // the first tick is not delivered
 		s.Fire(removed.Name, simulation.Night.Add(time.Hour))
@@ -210,7 +250,7 @@ var stalledInstallation = stallScenario{
 // stalledStack has a job that pages, and a long job that the observer continues.
 var stalledStack = stallScenario{
 	options: simulation.Options{Manual: true, Stack: true},
-	want:    []string{"broken is", "history long"},
+	want:    []string{"broken is", "history long", "long/invocations"},
 	setUp: func(s *simulation.Installation) []string {
 		specs := []job.Spec{{Name: "broken"}, {Name: "long", FinishWithin: 6 * time.Hour}}
 		for _, spec := range specs {
@@ -229,7 +269,8 @@ var stalledStack = stallScenario{
 }
 
 // Each request of the observer, to any service, gets no response once. Each write also times out with all its retries.
-// The results must be those of a run without a stall, except for repetitions.
+// The results must be those of a run without a stall, except for repetitions. If only one attempt of a retried
+// request stalls, the first check must already have those results.
 func TestUnansweredRequestLosesNothing(t *testing.T) {
 	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)
@@ -240,8 +281,8 @@ func TestUnansweredRequestLosesNothing(t *testing.T) {
 			var none stall
 			want := scenario.run(t, &none)
 			for _, part := range scenario.want {
-				if !strings.Contains(strings.Join(want, "\n"), part) {
-					t.Fatalf("the results without a stall lack %q: %q", part, want)
+				if !strings.Contains(strings.Join(want.first, "\n"), part) {
+					t.Fatalf("the results without a stall lack %q: %q", part, want.first)
 				}
 			}
 
@@ -258,8 +299,16 @@ func TestUnansweredRequestLosesNothing(t *testing.T) {
 						if st.began.IsZero() {
 							t.Error("the request was not sent")
 						}
-						if !slices.Equal(got, want) {
-							t.Errorf("missing: %q\nunexpected: %q", without(want, got), without(got, want))
+						wantResults(t, "second", got.second, want.second)
+						if st.lasts > 0 {
+							return
+						}
+
+						if delay := got.took - want.took; delay > 35*time.Second {
+							t.Errorf("the request delayed the check by %s", delay)
+						}
+						if r.isRetried() {
+							wantResults(t, "first", got.first, want.first)
 						}
 					})
 				}
@@ -287,19 +336,50 @@ func TestCheckRetriesUnansweredTableRequest(t *testing.T) {
 func TestUnansweredMessageDoesNotDelayOtherMessages(t *testing.T) {
 	t.Parallel()
 	simulation.Run(t, stalledInstallation.options, func(s *simulation.Installation) {
-		const publish = "POST /"
-		stalledInstallation.prepare(s, &stall{target: observerRequest{name: publish}})
+		stalledInstallation.prepare(s, &stall{target: observerRequest{name: publishRequest}})
 		s.Must(s.DeliverHeld())
 		s.Pass(overdue.Every)
 
 		if s.Check() == nil {
 			s.Error("the check succeeded with an unsent message")
 		}
-		s.WantMessages("gappy missed ticks", "removed disappeared")
+		s.WantMessages("gappy missed ticks", "removed disappeared", "blocked is failing")
 
 		s.Must(s.Check())
 		s.WantMessages("broken is overdue")
 	})
+}
+
+// A page's record must be stored even if its incident is not, or the recovery would have no message.
+func TestRecoveryFollowsPageWhoseIncidentTimedOut(t *testing.T) {
+	t.Parallel()
+	simulation.Run(t, simulation.Options{Manual: true}, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Nightly})
+		s.Must(s.Check())
+
+		write := "PutItem ALERT#" + installation.Observer + "#incidents " + s.Job(f.Name).Spec.Name
+		st := &stall{target: observerRequest{name: write}, lasts: time.Minute}
+		endStall := st.install(s)
+		s.Disable(f.Name)
+		s.Must(s.Check())
+		s.WantMessages("report is disabled")
+		if st.began.IsZero() {
+			s.Fatalf("%s is not among the requests %v", write, st.seen)
+		}
+
+		endStall()
+		s.Enable(f.Name)
+		s.Pass(overdue.Every)
+		s.Must(s.Check())
+		s.WantMessages("report recovered")
+	})
+}
+
+func wantResults(t *testing.T, check string, got, want []string) {
+	t.Helper()
+	if !slices.Equal(got, want) {
+		t.Errorf("after the %s check, missing: %q\nunexpected: %q", check, without(want, got), without(got, want))
+	}
 }
 
 func without(all, removed []string) []string {

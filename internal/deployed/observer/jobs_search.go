@@ -26,6 +26,10 @@ import (
 // minutes remain to check the jobs.
 const discoveryTimeout = 3 * time.Minute
 
+// discoveryAttemptTimeout is the time for one attempt of a request in the search. A request reads only one page, so
+// its duration does not grow with the account. The limit is generous, because a slower page could never be read.
+const discoveryAttemptTimeout = 30 * time.Second
+
 // continueDiscovery searches from where the last full check stopped. The position is stored, because
 // any instance may run the next check. The result is valid even after an error.
 func (d *installationJobs) continueDiscovery(ctx context.Context) (discovery.Result, error) {
@@ -54,8 +58,11 @@ func (d *installationJobs) continueDiscovery(ctx context.Context) (discovery.Res
 func (d *installationJobs) search(ctx context.Context, q discovery.Query, from discovery.Position) (discovery.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
+
+	cfg := d.app.AWS
+	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), limitAttempts(discoveryAttemptTimeout))
 	q.Canary = d.canary
-	return discovery.Continue(ctx, d.app.AWS, q, from)
+	return discovery.Continue(ctx, cfg, q, from)
 }
 
 // find looks for the job of an event, in case the job was deployed after the last discovery. It

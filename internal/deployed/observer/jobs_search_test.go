@@ -87,7 +87,10 @@ func TestDiscoveryThatCannotKeepUpOmitsSummary(t *testing.T) {
 	inAccount(t, func(s *stepped) {
 		addScheduledJobs(s.Account, 60)
 		s.coldCheck()
-		s.Account.Latency = 100 * time.Second
+		for i := range 600 { // 12 more pages
+			s.Account.Function(fmt.Sprint("unrelated-", i))
+		}
+		s.Account.Latency = slowRequest
 		if n := s.coldCheck(); n != -1 || !strings.Contains(s.ObserverLog(), "lambda:ListFunctions did not finish") {
 			t.Errorf("the summary has %d jobs; log %s", n, s.ObserverLog())
 		}

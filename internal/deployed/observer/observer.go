@@ -74,7 +74,7 @@ func NewFromConfig(c Config) *Observer {
 // New builds the observer of a stack or of the installation. It reads the variables in package
 // installation, which enable discovery and alerts. It makes no AWS requests.
 func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (*Observer, error) {
-	client = dynamodb.New(client.Options(), dynamodb.WithAPIOptions(limitAttempts))
+	client = dynamodb.New(client.Options(), dynamodb.WithAPIOptions(limitAttempts(tableAttemptTimeout)))
 	table := app.Locks.Table()
 	name := getenv("AWS_LAMBDA_FUNCTION_NAME")
 	config := history.Config{Table: table, PartitionKey: app.PartitionKey, SortKey: app.SortKey, TTLAttribute: app.Locks.TTLAttribute()}
@@ -117,27 +117,31 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 	return o, nil
 }
 
-// attemptTimeout is the time for one attempt of a request to DynamoDB. The SDK's three attempts then take
+// tableAttemptTimeout is the time for one attempt of a request to DynamoDB. The SDK's three attempts then take
 // about as long as [requestTimeout].
-const attemptTimeout = 5 * time.Second
+const tableAttemptTimeout = 5 * time.Second
 
-// limitAttempts makes the SDK retry a request that gets no response within [attemptTimeout]. The SDK would
-// otherwise wait until the function times out.
+// limitAttempts returns an API option that makes the SDK retry a request that gets no response within the timeout.
+// The SDK would otherwise wait until the function times out.
 //
-// An unanswered write may be applied, so each write must be safe to repeat.
-func limitAttempts(stack *middleware.Stack) error {
+// An unanswered write may be applied, so each write must be safe to repeat. Its retry can also fail its
+// condition because of the earlier attempt.
+func limitAttempts(timeout time.Duration) func(*middleware.Stack) error {
 	limit := func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (middleware.FinalizeOutput, middleware.Metadata, error) {
-		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
+		attempt, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 
 		out, metadata, err := next.HandleFinalize(attempt, in)
 		timedOut := attempt.Err() != nil && ctx.Err() == nil
 		if err != nil && timedOut { // replace the SDK's error, which reports a cancellation and is not retried
-			err = fmt.Errorf("no response within %s: %w", attemptTimeout, context.DeadlineExceeded)
+			err = fmt.Errorf("no response within %s: %w", timeout, context.DeadlineExceeded)
 		}
 		return out, metadata, err
 	}
-	return stack.Finalize.Add(middleware.FinalizeMiddlewareFunc("LimitAttempts", limit), middleware.After)
+
+	return func(stack *middleware.Stack) error {
+		return stack.Finalize.Add(middleware.FinalizeMiddlewareFunc("LimitAttempts", limit), middleware.After)
+	}
 }
 
 // Handle stores an event, or checks the jobs in an input such as
