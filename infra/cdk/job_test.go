@@ -72,7 +72,6 @@ func TestFunctionFollowsSpec(t *testing.T) {
 	w.template().AllResourcesProperties(jsii.String("AWS::SQS::Queue"), map[string]any{"MessageRetentionPeriod": 1209600})
 }
 
-// Neither the constructs nor the CDK may limit the timeout to 15 minutes.
 func TestJobNeedsOnlyNameAndSchedule(t *testing.T) {
 	w := newWorld(t)
 	complete := job.Spec{Name: "reminder", Schedule: "rate(1 hour)"}
