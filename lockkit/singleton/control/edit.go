@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -136,8 +137,9 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 }
 
 // StartFrom makes a renamed job continue where the old job stopped. It copies the old job's last
-// completed tick, unfinished cursor and gap, and raises the fencing token above the old job's. It removes
-// the record of the new job's last run if the old job has completed that run's tick.
+// completed tick, unfinished cursor and gap, and raises the fencing token above the old job's. If the new
+// job's last run was for the copied tick or an earlier tick, that run no longer counts as a failure: its record
+// becomes that of a completed run without a tick, and keeps its times.
 //
 // The new job must have no completed tick and no cursor, and the old job's lock must be free.
 // StartFrom does not change the old job: pause or remove it first, or both jobs do the same work.
@@ -176,8 +178,11 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	}
 
 	// Reports of every release would take a failed run of a completed tick for a rerun, and advise repeating it.
+	// The record must remain, because its start proves that an adopted function's code takes the lock.
 	if last := seen.Prev; last != nil && !last.Tick.IsZero() && !last.Tick.After(old.Tick) {
-		e.remove = append(e.remove, lockkit.AttrRun, lockkit.AttrPrev)
+		settled := wire.Record{Owner: last.Owner, Started: last.Started, Ended: cmp.Or(last.Ended, last.Started), Outcome: outcomes.Completed}
+		e.set[lockkit.AttrPrev] = settled.Value()
+		e.remove = append(e.remove, lockkit.AttrRun)
 	}
 
 	return c.apply(ctx, seen, e)

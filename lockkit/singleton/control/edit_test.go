@@ -189,10 +189,15 @@ func TestStartFromRemovesFailureOfCompletedTick(t *testing.T) {
 		inWorld(t, func(w *world) {
 			time.Sleep(2 * time.Minute)
 			w.run(offset, func(context.Context, *singleton.Run) error { return errors.New("no access") })
+			before := w.look()
 
-			w.must(w.ctl.StartFrom(w.Context(), w.look(), old))
-			if last := w.look().Prev; (last != nil) != wantKept {
-				w.Errorf("failure %s after the copied tick: got the last run %v, want kept=%t", offset, last, wantKept)
+			w.must(w.ctl.StartFrom(w.Context(), before, old))
+			want := *before.Prev
+			if !wantKept {
+				want = control.Record{Owner: want.Owner, Started: want.Started, Ended: want.Ended, Outcome: string(singleton.Completed)}
+			}
+			if last := w.look().Prev; last == nil || *last != want {
+				w.Errorf("failure %s after the copied tick: got the last run %+v, want %+v", offset, last, want)
 			}
 		})
 	}
