@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,6 +29,31 @@ func TestMoveProgressKeepsPauseOfOldJob(t *testing.T) {
 		}
 		if !slices.Equal(verbs, c.want) {
 			t.Errorf("%s: got the commands %q, want %q", name, verbs, c.want)
+		}
+	}
+}
+
+func TestMoveProgressSaysThatJobStaysPaused(t *testing.T) {
+	now := time.Date(2026, 12, 1, 2, 0, 0, 0, time.UTC)
+	active := control.State{Job: "old", Tick: now.Add(-time.Hour)}
+	paused := control.State{Job: "old", Tick: active.Tick, Rests: true, Paused: &control.Pause{Why: "move"}}
+
+	for name, c := range map[string]struct {
+		renamed, old control.State
+		want         bool
+	}{
+		"unknown":            {control.State{}, paused, true},
+		"idle":               {control.State{Job: "new"}, paused, true},
+		"started and paused": {control.State{Job: "new", Cursor: "row-7", Rests: true}, paused, true},
+		"partitioned":        {control.State{Job: "new", Partitions: []control.Partition{{}}}, paused, true},
+		"only new is paused": {control.State{Job: "new", Rests: true}, active, true},
+		"steps resume it":    {control.State{Job: "new", Cursor: "row-7", Rests: true}, active, false},
+		"no pause":           {control.State{Job: "new"}, active, false},
+	} {
+		_, steps := MoveProgress("new", c.renamed, c.old, now)
+		last := steps[len(steps)-1].Text
+		if got := strings.Contains(last, "stays paused until you resume it"); got != c.want {
+			t.Errorf("%s: the last step is %q, want a reminder: %t", name, last, c.want)
 		}
 	}
 }
