@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/catalog"
@@ -15,8 +16,8 @@ import (
 )
 
 // StartFrom makes a renamed job continue where the old job stopped. The old job need not be in
-// a stack, but its lock must be in the source client's table. Work that was closed stays closed, or else
-// the result has a warning.
+// a stack, but its lock must be in the source client's table. Closed work stays closed, and other
+// unfinished work stays listed, or else the result has a warning.
 func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator.Client, oldName string) (Changed, error) {
 	old, err := source.Look(ctx, oldName)
 	if err != nil {
@@ -46,21 +47,42 @@ func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator
 	}
 
 	// The closures come first, because an interrupted command cannot be repeated after the job has progress.
+	var hiding health.Closures
 	var closuresErr error
-	if e.Seen.Tick.IsZero() { // otherwise the edit is rejected, and the closures could hide the job's own work
-		closuresErr = copyClosures(ctx, c, e.Job, source, old)
+	if mayStartFrom(e.Seen, old) { // after a rejected edit, the closures could hide the job's own work
+		hiding, closuresErr = copyClosures(ctx, c, e.Job, source, old)
 	}
 
 	if err := c.Controls.StartFrom(ctx, e.Seen, old); err != nil {
 		return Changed{}, c.ExplainUpdate(err)
 	}
 
-	done := recordEdit(ctx, c, e, events.ControlStartFrom, old.Tick, effect)
+	done := recordEdit(ctx, c, e, events.ControlStartFrom, old.Tick, effect, copiedGap(e.Seen.Job, old, c.Now())...)
+	for _, closure := range hiding {
+		done = done.withWarning(e.describeHiding(closure, oldName))
+	}
 	if closuresErr != nil {
 		done = done.withWarning(fmt.Sprintf("the closures of %s were not copied, so reports may advise a rerun of closed work: %v. "+
 			"If that job's history shows that the work was closed, close it again: %s", oldName, closuresErr, e.closeCommands(inheritedGaps(old))))
 	}
 	return done, nil
+}
+
+// mayStartFrom reports false if a job's progress or a held lock is certain to make the edit fail.
+func mayStartFrom(seen, old control.State) bool {
+	hasProgress := !seen.Tick.IsZero() || seen.Cursor != "" || len(seen.Partitions) > 0
+	return !hasProgress && !seen.Held() && !old.Held()
+}
+
+// copiedGap returns the event for the gap of an old lock, if it has one. With that event, the history and the
+// ledger keep the gap after the next gap has replaced it on the lock item.
+func copiedGap(job string, old control.State, now time.Time) []events.Detail {
+	if old.Gap == nil || old.Gap.From.IsZero() {
+		return nil
+	}
+
+	header := events.Header{Job: job, Tick: old.Gap.To, At: now} // a later tick would report new data loss
+	return []events.Detail{events.Gap{Header: header, From: old.Gap.From, To: old.Gap.To}}
 }
 
 // inheritedGaps returns the unfinished work that a copy of a lock's progress includes: its undone ticks and its gap.
@@ -80,27 +102,49 @@ func inheritedGaps(old control.State) (gaps []control.Gap) {
 }
 
 // copyClosures gives a job the closures of the work that it inherits from an old lock. It is safe to repeat.
-func copyClosures(ctx context.Context, c *operator.Client, j catalog.Job, source *operator.Client, old control.State) error {
+//
+// It returns the job's earlier closures that hide inherited work which the old job has not closed. They remain
+// from a copy of the wrong job, or from an earlier use of the job's name, so they may or may not be correct.
+func copyClosures(ctx context.Context, c *operator.Client, j catalog.Job, source *operator.Client, old control.State) (hiding health.Closures, _ error) {
 	gaps := inheritedGaps(old)
 	if len(gaps) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	closures, err := source.Closures(ctx, catalog.FromTable(old.Job))
 	if err != nil {
-		return err
+		return nil, err
+	}
+	for _, closure := range closuresOf(gaps, closures) {
+		if err := storeClosure(ctx, c, j.Spec.Name, closure); err != nil {
+			return nil, err
+		}
 	}
 
-	for _, closure := range closures {
-		closesGap := func(gap control.Gap) bool { return closure.Includes(gap.To) }
-		if !slices.ContainsFunc(gaps, closesGap) {
-			continue
-		}
-		if err := storeClosure(ctx, c, j.Spec.Name, closure); err != nil {
-			return err
+	open := slices.DeleteFunc(gaps, func(gap control.Gap) bool {
+		_, closed := closures.Of(gap.To)
+		return closed
+	})
+	own, _ := c.Closures(ctx, j) // they only add a warning, and the copy has succeeded
+	return closuresOf(open, own), nil
+}
+
+// closuresOf returns the closures that include the end of a gap.
+func closuresOf(gaps []control.Gap, all health.Closures) (found health.Closures) {
+	for _, closure := range all {
+		if slices.ContainsFunc(gaps, func(gap control.Gap) bool { return closure.Includes(gap.To) }) {
+			found = append(found, closure)
 		}
 	}
-	return nil
+	return found
+}
+
+// describeHiding warns of a closure that hides unfinished work of the old job.
+func (e Edit) describeHiding(closure health.Closure, oldName string) string {
+	rerun := e.FormatCommand("run", e.Job.Spec.Name, "--from", "START", "--to", "END", "--force")
+	return fmt.Sprintf("an earlier closure hides unfinished work of %s: %s was %s. If that closure was copied from the wrong job, "+
+		"find the gap in the old job's history, check your data, and run the missing ticks with `%s`",
+		oldName, e.describeTicks(closure.First, closure.Last), DescribeClosure(closure, operator.Zone(e.Job)), rerun)
 }
 
 // closeCommands returns a quoted command for each gap.
