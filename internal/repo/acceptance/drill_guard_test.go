@@ -165,7 +165,7 @@ func (d *drill) wantRejection(job string, change func()) {
 	if !slices.ContainsFunc(d.Messages(), hasError) {
 		d.Errorf("no alert has the error %q", noProgressError)
 	}
-	if open := d.OpenIncidents(); len(open) != 1 && !d.inStack { // a simulated stack sends only messages
+	if open := d.openIncidents(d.Installation); len(open) != 1 {
 		d.Errorf("got the open incidents %v, want one", open)
 	}
 

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 )
@@ -247,22 +246,6 @@ func (d *drill) checkData() {
 	}
 	if a.staleTokens > 0 {
 		d.problem("%d runs had a lower token than an earlier run", a.staleTokens)
-	}
-}
-
-func (d *drill) checkPager() {
-	for _, s := range slices.Compact([]*simulation.Installation{d.origin, d.Installation}) {
-		for _, e := range s.Alerts() {
-			if e.Action == alert.Trigger && !d.plan.mayPage {
-				d.problem("page: %s", e.Summary)
-			}
-		}
-		if len(s.OpenIncidents()) > 0 {
-			d.Pass(time.Hour) // a second recovery is reported after a quiet hour
-		}
-		for _, e := range s.OpenIncidents() {
-			d.problem("open incident: %s", e.Summary)
-		}
 	}
 }
 
