@@ -67,12 +67,12 @@ func (c Closure) end() time.Time {
 // hide reports whether one closure includes all ticks of an entry, and is newer than its evidence. Missed
 // ticks are closed individually, before they form entries.
 func (all Closures) hide(e Entry) bool {
-	return slices.ContainsFunc(all, func(c Closure) bool { return c.hides(e) })
+	return slices.ContainsFunc(all, func(c Closure) bool { return c.Hides(e) })
 }
 
-// hides reports whether the closure includes the first and the last tick of an entry. It is false if the
+// Hides reports whether the closure includes the first and the last tick of an entry. It is false if the
 // entry's evidence arose after the closure, as when a later rerun fails.
-func (c Closure) hides(e Entry) bool {
+func (c Closure) Hides(e Entry) bool {
 	// A schedule edit can move an entry's first tick, but not the start of its interval. The start therefore
 	// also counts as included if the closure's Since is no later than the entry's, to within a second.
 	includesSince := !c.Since.IsZero() && c.Since.Sub(e.Since) < time.Second
@@ -133,7 +133,7 @@ func (r Report) NewClosure(first, last time.Time) Closure {
 	for _, e := range r.Unfinished().All() {
 		newestClosable = latest(newestClosable, e.Last)
 		startsEarlier := !e.Since.IsZero() && (c.Since.IsZero() || e.Since.Before(c.Since))
-		if startsEarlier && c.hides(e) {
+		if startsEarlier && c.Hides(e) {
 			c.Since = e.Since
 		}
 	}
@@ -189,7 +189,7 @@ func (r Report) CheckClose(first, last time.Time) error {
 	if r.job.CatchesUp() && includesUncompleted {
 		return ErrUseSkip
 	}
-	if span, found := r.UntrackedSpan(); found && c.hides(span) {
+	if span, found := r.UntrackedSpan(); found && c.Hides(span) {
 		return nil
 	}
 

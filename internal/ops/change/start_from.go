@@ -47,10 +47,10 @@ func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator
 	}
 
 	// The closures come first, because an interrupted command cannot be repeated after the job has progress.
-	var hiding health.Closures
+	var warnings []string
 	var closuresErr error
 	if mayStartFrom(e.Seen, old) { // after a rejected edit, the closures could hide the job's own work
-		hiding, closuresErr = copyClosures(ctx, c, e.Job, source, old)
+		warnings, closuresErr = e.copyClosures(ctx, c, source, old)
 	}
 
 	if err := c.Controls.StartFrom(ctx, e.Seen, old); err != nil {
@@ -58,8 +58,8 @@ func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator
 	}
 
 	done := recordEdit(ctx, c, e, events.ControlStartFrom, old.Tick, effect, copiedGap(e.Seen.Job, old, c.Now())...)
-	for _, closure := range hiding {
-		done = done.withWarning(e.describeHiding(closure, oldName))
+	for _, warning := range warnings {
+		done = done.withWarning(warning)
 	}
 	if closuresErr != nil {
 		done = done.withWarning(fmt.Sprintf("the closures of %s were not copied, so reports may advise a rerun of closed work: %v. "+
@@ -103,9 +103,10 @@ func inheritedGaps(old control.State) (gaps []control.Gap) {
 
 // copyClosures gives a job the closures of the work that it inherits from an old lock. It is safe to repeat.
 //
-// It returns the job's earlier closures that hide inherited work which the old job has not closed. They remain
-// from a copy of the wrong job, or from an earlier use of the job's name, so they may or may not be correct.
-func copyClosures(ctx context.Context, c *operator.Client, j catalog.Job, source *operator.Client, old control.State) (hiding health.Closures, _ error) {
+// It warns of a gap that was closed only in parts. It also warns of the job's earlier closures that hide inherited
+// work which the old job has not closed. They remain from a copy of the wrong job, or from an earlier use of the
+// job's name, so they may or may not be correct.
+func (e Edit) copyClosures(ctx context.Context, c *operator.Client, source *operator.Client, old control.State) (warnings []string, _ error) {
 	gaps := inheritedGaps(old)
 	if len(gaps) == 0 {
 		return nil, nil
@@ -116,8 +117,15 @@ func copyClosures(ctx context.Context, c *operator.Client, j catalog.Job, source
 		return nil, err
 	}
 	for _, closure := range closuresOf(gaps, closures) {
-		if err := storeClosure(ctx, c, j.Spec.Name, closure); err != nil {
+		if err := storeClosure(ctx, c, e.Job.Spec.Name, closure); err != nil {
 			return nil, err
+		}
+	}
+
+	for _, gap := range gaps {
+		if closedInParts(gap, closures) {
+			warnings = append(warnings, fmt.Sprintf("reports may list ticks that %s has closed, because no closure includes its whole gap. "+
+				"Rerun only the ticks that its history does not show as closed, and then close the gap: %s", old.Job, e.closeCommands([]control.Gap{gap})))
 		}
 	}
 
@@ -125,8 +133,22 @@ func copyClosures(ctx context.Context, c *operator.Client, j catalog.Job, source
 		_, closed := closures.Of(gap.To)
 		return closed
 	})
-	own, _ := c.Closures(ctx, j) // they only add a warning, and the copy has succeeded
-	return closuresOf(open, own), nil
+	own, _ := c.Closures(ctx, e.Job) // they only add a warning, and the copy has succeeded
+	for _, closure := range closuresOf(open, own) {
+		warnings = append(warnings, e.describeHiding(closure, old.Job))
+	}
+	return warnings, nil
+}
+
+// closedInParts reports whether closures include ticks of a gap, but none includes them all. A plain function's
+// ticks can be closed separately, but an inherited gap is one entry.
+func closedInParts(gap control.Gap, all health.Closures) bool {
+	first := closureStart(gap)
+	overlaps := func(c health.Closure) bool { return !c.Trigger && !c.Last.Before(first) && !c.First.After(gap.To) }
+	includesAll := func(c health.Closure) bool {
+		return c.Hides(health.Entry{Since: gap.From, First: first, Last: gap.To})
+	}
+	return slices.ContainsFunc(all, overlaps) && !slices.ContainsFunc(all, includesAll)
 }
 
 // closuresOf returns the closures that include the end of a gap.
@@ -151,11 +173,15 @@ func (e Edit) describeHiding(closure health.Closure, oldName string) string {
 func (e Edit) closeCommands(gaps []control.Gap) string {
 	var commands []string
 	for _, gap := range gaps {
-		first := firstMinute(gap)
-		if first.After(gap.To) {
-			first = gap.To
-		}
-		commands = append(commands, "`"+e.closeCommand(first, gap.To)+"`")
+		commands = append(commands, "`"+e.closeCommand(closureStart(gap), gap.To)+"`")
 	}
 	return strings.Join(commands, ", ")
+}
+
+// closureStart is like [firstMinute], but returns the end of a gap that has no minute of its own.
+func closureStart(gap control.Gap) time.Time {
+	if first := firstMinute(gap); !first.After(gap.To) {
+		return first
+	}
+	return gap.To
 }

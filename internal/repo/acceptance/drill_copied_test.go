@@ -144,6 +144,54 @@ func TestStartFromWarnsOfClosureFromWrongJob(t *testing.T) {
 	})
 }
 
+// The history keeps a copied gap after a reset of the lock, so the manual says to close it.
+func TestGapFromWrongJobCanBeClosed(t *testing.T) {
+	forGuardedKinds(t, "go", func(d *drill) {
+		d.passTick()
+		done := d.tickOf(d.data.lastDone())
+		d.do("--table solotick progress other --skip --reason blocked --tick " + utcText(done.Add(-simulation.Day)))
+		d.do("--table solotick progress other --skip --reason blocked --tick " + utcText(done))
+		old := d.f
+		d.f.Name = "digest"
+		d.replace(old)
+
+		d.do("progress digest --start-from other --reason move")
+		d.resetLock(d.lock(), done)
+		d.do("progress digest --close --reason 'wrong job' --tick " + utcText(done))
+		d.passTick()
+
+		d.wantRecovered()
+	})
+}
+
+// A plain function lists the ticks of a gap separately, but a job that inherits the gap lists it as a whole.
+func TestStartFromWarnsOfGapClosedTickByTick(t *testing.T) {
+	forGuardedKinds(t, "wrap", func(d *drill) {
+		first := d.NextDue(&d.f, time.Now())
+		last := first.Add(simulation.Day)
+		d.do("pause report --reason blocked")
+		d.passTick()
+		d.passTick()
+		d.do("progress report --skip --reason blocked --tick " + utcText(d.tickOf(last)))
+		d.do("resume report")
+		d.passTick()
+		d.do("progress report --close --reason done --tick " + utcText(first))
+		d.do("progress report --close --reason done --tick " + utcText(last))
+
+		old, oldLock := d.f, d.lock()
+		d.f.Name = "digest"
+		d.replace(old)
+		d.Pass(20 * time.Minute)
+		out := d.Want(exitOK, "progress digest --start-from "+oldLock+" --reason move", "--close")
+
+		d.Want(exitOK, quotedCommand(out.Stderr))
+		d.passTick()
+		if listed := d.status().Unfinished; len(listed) != 0 {
+			d.Errorf("status lists %v, want nothing", listed)
+		}
+	})
+}
+
 func TestStartFromClosesNothingInJobWithCursor(t *testing.T) {
 	forGuardedKinds(t, "go", func(d *drill) {
 		tick := d.tickOf(d.data.lastDone())
