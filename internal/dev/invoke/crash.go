@@ -75,6 +75,13 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 		}
 
 		verdict, passed := o.verdict(want, got, point)
+		if !passed && hasWrites && point.checkpoint > 0 {
+			verdict, passed, err = o.confirmFailure(ctx, input, want, verdict)
+			if err != nil {
+				return false, err
+			}
+		}
+
 		fmt.Fprintf(o.Response, "killed after %s: %s\n", point.name, verdict)
 		ok = ok && passed
 		if !got.killed && !hasWrites {
@@ -151,6 +158,20 @@ func (o Options) verdict(want baseline, got trial, point crashPoint) (text strin
 		return notTested, true
 	}
 	return "recovered", true
+}
+
+// confirmFailure repeats a failed trial without its crash. If the result still differs from the baseline, the crash
+// was not the cause: the checkpoint trials come last, so earlier trials may have emptied the job's queue.
+func (o Options) confirmFailure(ctx context.Context, input []byte, want baseline, failure string) (text string, passed bool, err error) {
+	control, err := o.crashAfter(ctx, crashPoint{}, input)
+	if err != nil {
+		return "", false, err
+	}
+
+	if o.completed(control.last) && difference(want.tables, control.tables, want.varying) == "" {
+		return failure, false, nil
+	}
+	return "not tested, because a run without a crash now has a different result too: use input that a run does not consume", true, nil
 }
 
 // question asks whether a job without writes may run again for its trials.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,24 @@ func TestCrashesKillsJobWithWritesAfterCheckpoints(t *testing.T) {
 			golden.Text(t, response.String())
 		})
 	}
+}
+
+// The queue lasts for both runs without a crash and for the trial of the write. The next trial still reaches its
+// checkpoint, but has no message to store.
+func TestCrashesPassesJobWhoseQueueEndsBeforeCheckpointTrial(t *testing.T) {
+	slow.SkipIfShort(t)
+	t.Parallel()
+	o, response := ordersOptions(t, "one message", 0)
+	for _, name := range []string{"a", "b", "c"} {
+		if err := os.WriteFile(filepath.Join(o.Functions[0].Env["INPUT"], name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if ok, err := Crashes(t.Context(), o, noQuestion); !ok || err != nil {
+		t.Errorf("got %v, %v, want a pass", ok, err)
+	}
+	golden.Text(t, response.String())
 }
 
 // A trial that finds its queue empty reaches no crash point, and may leave other data than the baseline.

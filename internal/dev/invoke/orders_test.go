@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -56,6 +58,8 @@ func (j ordersJob) work(ctx context.Context, run *solotick.Run) error {
 		return j.writeAfterLoop(ctx, run)
 	case j.has("drain"):
 		return drain(ctx, run)
+	case j.has("one message"):
+		return takeMessage(ctx, run)
 	case j.has("mail"):
 		return j.mail(ctx, run)
 	}
@@ -195,6 +199,21 @@ func drain(ctx context.Context, run *solotick.Run) error {
 		return err
 	}
 	return run.Commit(ctx, add("runs", 1))
+}
+
+// takeMessage saves a checkpoint, and then handles one message of a queue outside DynamoDB, if it has any.
+func takeMessage(ctx context.Context, run *solotick.Run) error {
+	return solotick.Pages(ctx, run, func(_ context.Context, page int) ([]types.TransactWriteItem, int, error) {
+		if page == 0 {
+			return nil, 1, nil
+		}
+
+		messages, err := filepath.Glob(filepath.Join(os.Getenv("INPUT"), "*"))
+		if err != nil || len(messages) == 0 {
+			return nil, 0, err
+		}
+		return []types.TransactWriteItem{add("handled", 1)}, 0, os.Remove(messages[0])
+	})
 }
 
 func skuKey(sku string) solotick.Key {

@@ -110,9 +110,11 @@ func (c comparison) String() string {
 			"Do not filter a Scan segment with `owns`, and set `partitioned` if you pass a segment to `items`.", c.partitions, unit, all, one)
 	case c.repeatsWork():
 		return fmt.Sprintf("Warning: %d partitions made more writes than one partition (%d instead of %d), and left different data: %s. "+
-			"Unless these items count pages or partitions, make each partition process only its share.",
+			"Unless these items count pages or partitions, check that the partitions together process each row exactly once.",
 			c.partitions, c.all.written, c.one.written, show.Clean(c.difference()))
 	default:
-		return "one partition: no sign of lost or repeated work"
+		// Repeated work can look correct here, as when the writes are idempotent, so the user gets the counts.
+		return fmt.Sprintf("compared %d partitions with one: %d and %d writes, %d and %d changed items, %d and %d checkpoints without writes",
+			c.partitions, c.all.written, c.one.written, c.all.changed, c.one.changed, c.all.checkpoints, c.one.checkpoints)
 	}
 }

@@ -67,7 +67,7 @@ func TestComparisonFindsLostAndRepeatedWork(t *testing.T) {
 			if got.repeatsWork() != c.repeats {
 				t.Errorf("repeatsWork = %v: %s", !c.repeats, got)
 			}
-			if c.loses || c.repeats {
+			if c.loses || c.repeats || c.mode == "stage, segment" {
 				golden.Text(t, got.String())
 			}
 		})
