@@ -98,6 +98,11 @@ func (c comparison) difference() string {
 	return difference(c.one.tables, c.all.tables, c.all.varying)
 }
 
+// counts describes the amount of work in a trial.
+func (w *trial) counts() string {
+	return fmt.Sprintf("writes %d, changed items %d, checkpoints without writes %d", w.written, w.changed, w.checkpoints)
+}
+
 // String describes what the comparison saw.
 func (c comparison) String() string {
 	switch {
@@ -114,7 +119,7 @@ func (c comparison) String() string {
 			c.partitions, c.all.written, c.one.written, show.Clean(c.difference()))
 	default:
 		// Repeated work can look correct here, as when the writes are idempotent, so the user gets the counts.
-		return fmt.Sprintf("compared %d partitions with one: %d and %d writes, %d and %d changed items, %d and %d checkpoints without writes",
-			c.partitions, c.all.written, c.one.written, c.all.changed, c.one.changed, c.all.checkpoints, c.one.checkpoints)
+		return fmt.Sprintf("%d partitions: %s; one partition: %s. Each partition can add a few writes and checkpoints, but should not repeat those of the others.",
+			c.partitions, c.all.counts(), c.one.counts())
 	}
 }
