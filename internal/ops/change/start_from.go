@@ -106,7 +106,7 @@ func inheritedGaps(old control.State) (gaps []control.Gap) {
 // It warns of a gap that was closed only in parts. It also warns of the job's earlier closures that hide inherited
 // work which the old job has not closed. They remain from a copy of the wrong job, or from an earlier use of the
 // job's name, so they may or may not be correct.
-func (e Edit) copyClosures(ctx context.Context, c *operator.Client, source *operator.Client, old control.State) (warnings []string, _ error) {
+func (e Edit) copyClosures(ctx context.Context, c, source *operator.Client, old control.State) (warnings []string, _ error) {
 	gaps := inheritedGaps(old)
 	if len(gaps) == 0 {
 		return nil, nil

@@ -131,14 +131,13 @@ func (e creditEdit) check(t *testing.T, executable string) {
 	test := exec.CommandContext(t.Context(), executable, "-test.skip=TestConcurrentCreditsAddUp")
 	test.Env = []string{"EDIT=" + e.name, "AWS_EC2_METADATA_DISABLED=true"}
 	out, err := test.CombinedOutput()
-	t.Logf("%s", out)
 
 	switch {
 	case strings.Contains(string(out), "panic: "):
-		t.Error("the tests panicked, which hides their advice")
+		t.Errorf("the tests panicked, which hides their advice:\n%s", out)
 	case e.failing == "" && err != nil:
-		t.Errorf("the tests reject a correct handler: %v", err)
+		t.Errorf("the tests reject a correct handler: %v\n%s", err, out)
 	case e.failing != "" && !strings.Contains(string(out), "--- FAIL: "+e.failing+" "):
-		t.Errorf("%s accepts the mistake", e.failing)
+		t.Errorf("%s accepts the mistake:\n%s", e.failing, out)
 	}
 }
