@@ -7,6 +7,9 @@ const (
 	WrapperVariable = "AWS_LAMBDA_EXEC_WRAPPER"
 	// WrapperPath is the path of solotick's wrapper in a function's file system.
 	WrapperPath = "/opt/solotick"
+	// WebAdapterPath is the path of Lambda Web Adapter's wrapper. That wrapper ignores its arguments, so it
+	// cannot start solotick's wrapper.
+	WebAdapterPath = "/opt/bootstrap"
 )
 
 // languages maps the prefix of a Lambda runtime's name to its language.

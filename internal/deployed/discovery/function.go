@@ -23,8 +23,7 @@ import (
 )
 
 const (
-	webAdapter = "/opt/bootstrap" // the wrapper of Lambda Web Adapter
-	maxLayers  = 5
+	maxLayers = 5
 
 	wrapCall = "lambda.Start(solotick.Wrap(handler))"
 	adoptGo  = "in Go, use `solotick install`, but call " + wrapCall + " and set " + describe.Spec + " to {} instead of adding the layer"
@@ -265,7 +264,7 @@ func (f *Function) classify(script, table string) {
 func (f *Function) checkWrapper(script string) {
 	wrapped := script == describe.WrapperPath
 	switch {
-	case script == webAdapter: // readSettings has rejected it, so do not advise moving it
+	case script == describe.WebAdapterPath: // readSettings has rejected it, so do not advise moving it
 	case f.Incomplete && script != "": // it has the layer, but starts another script
 		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", describe.WrapperVariable, script, describe.WrapperPath))
 	case script != "" && !wrapped: // it starts another script, and lacks the layer or is Managed

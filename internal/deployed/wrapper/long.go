@@ -7,18 +7,16 @@ import (
 	"os/exec"
 	"slices"
 	"syscall"
+
+	"github.com/solotick/solotick/internal/describe"
 )
 
-const (
-	// webAdapter is the wrapper of Lambda Web Adapter, which ignores its arguments.
-	webAdapter = "/opt/bootstrap"
-	// runtimeVariable holds the runtime's executable while the other wrapper runs.
-	runtimeVariable = "SOLOTICK_RUNTIME"
-)
+// runtimeVariable holds the runtime's executable while the other wrapper runs.
+const runtimeVariable = "SOLOTICK_RUNTIME"
 
 // checkOther returns an error if another wrapper would never start solotick's wrapper.
 func checkOther(other string) error {
-	if other != webAdapter {
+	if other != describe.WebAdapterPath {
 		return nil
 	}
 	return fmt.Errorf("the wrapper %s (Lambda Web Adapter) cannot be combined with solotick, because it starts the application itself, without the lock: move the scheduled work to a separate function", other)

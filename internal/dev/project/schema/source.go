@@ -237,9 +237,6 @@ func (t template) adopt(j *JobSettings, id string, f function, c *callers) {
 	j.Notes = append(j.Notes, f.deployWarnings()...)
 }
 
-// webAdapter is the wrapper of Lambda Web Adapter. It ignores its arguments, so it cannot start solotick's wrapper.
-const webAdapter = "/opt/bootstrap"
-
 // deployWarnings lists the properties that conflict with the wrapper on AWS.
 func (f function) deployWarnings() (warnings []string) {
 	const unsupported = "the wrapper does not support %s: remove it before you deploy"
@@ -255,8 +252,8 @@ func (f function) deployWarnings() (warnings []string) {
 
 	first, second := f.Environment.Variables[describe.WrapperVariable], f.Environment.Variables["SOLOTICK_WRAPPER"]
 	switch {
-	case first == webAdapter || second == webAdapter:
-		warnings = append(warnings, "on AWS, Lambda Web Adapter ("+webAdapter+") starts the function without the lock: move the scheduled work to a separate function")
+	case first == describe.WebAdapterPath || second == describe.WebAdapterPath:
+		warnings = append(warnings, "on AWS, Lambda Web Adapter ("+describe.WebAdapterPath+") starts the function without the lock: move the scheduled work to a separate function")
 	case first != nil && first != describe.WrapperPath:
 		warnings = append(warnings, fmt.Sprintf("%s %s does not run locally: move it to SOLOTICK_WRAPPER before you deploy", describe.WrapperVariable, encode(first)))
 	}
