@@ -153,3 +153,16 @@ func TestClientErrorsKeepTickIncomplete(t *testing.T) {
 		})
 	}
 }
+
+func TestClientHandlesEveryItemOfShrinkingList(t *testing.T) {
+	t.Parallel()
+	forEachClient(t, func(j *clientJob) {
+		_, out, err := j.run("shrinking list")
+		if err != nil {
+			j.Fatal(err)
+		}
+		if want := "a\nb\nc\nd\ne\nf\ntrue"; out != want {
+			j.Errorf("printed %q, want %q", out, want)
+		}
+	})
+}

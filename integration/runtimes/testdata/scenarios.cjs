@@ -23,7 +23,7 @@ function list(after) {
   return [rest.slice(0, 4), rest.length > 4];
 }
 
-function listPage({ n } = { n: 0 }) {
+async function listPage({ n } = { n: 0 }) {
   say("list", n);
   return [[...["abc", "", "de", "f"][n]], n < 3 ? { n: n + 1, raw: Buffer.from([255]) } : undefined];
 }
@@ -51,6 +51,15 @@ function waitingList(run) {
   return items(run, { list(after) {
     if (after && waits.length > 0) throw new RetryAfter(waits.pop());
     return list(after);
+  } });
+}
+
+// The list function is asynchronous, and handle removes each item from the listed array.
+function shrinkingList(run) {
+  const pending = [...keys];
+  return run.items({ list: async () => [pending, false], key: String, handle(item) {
+    say(item);
+    pending.shift();
   } });
 }
 
@@ -115,6 +124,7 @@ const scenarios = {
   "unmarked segment": segment,
   "waiting page": waitingPage,
   "waiting list": waitingList,
+  "shrinking list": shrinkingList,
   "commit after loop": async (run) => await run.pages(page) && (await run.commit([add("a")]) ?? "done"),
   "checkpoint after loop": async (run) => await run.pages(page) && run.checkpoint("x", [add("a")]),
   "repeated token": (run) => run.items({ listPage: () => [[], "same"], key: String, handle: fail }),

@@ -71,6 +71,16 @@ def waiting_page(run):
     return run.pages(wait_once)
 
 
+def shrinking_list(run):
+    pending = list("abcdef")
+
+    def handle(item, _):
+        say(item)
+        pending.pop(0)
+
+    return run.items(list_after=lambda _: (pending, False), key=str, handle=handle)
+
+
 def waiting_list(run):
     waits = [1]
 
@@ -175,6 +185,7 @@ SCENARIOS = {
     "unmarked segment": segment,
     "waiting page": waiting_page,
     "waiting list": waiting_list,
+    "shrinking list": shrinking_list,
     "accepts": accepts,
     "commit after loop": lambda run: run.pages(page) and (run.commit([add("a")]) or "done"),
     "checkpoint after loop": lambda run: run.pages(page) and run.checkpoint("x", [add("a")]),
