@@ -101,6 +101,10 @@ const DefaultMaxBody = 1 << 20
 // records a token even if the next handler responds with 401, so any caller that reaches it can
 // lock out the real holder with a high token.
 //
+// Never use Handler as Echo or Gin middleware, where it can commit a failed handler's write and
+// respond with 200. Wrap an [http.Handler] that writes its own error status. Mount the result
+// behind your authentication with echo.WrapHandler or gin.WrapH.
+//
 // Every request needs a token. Handler reports failures with these status codes:
 //
 //	400  the header is missing, repeated or invalid

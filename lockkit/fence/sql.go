@@ -31,6 +31,12 @@ import (
 //
 // Table and Name are not escaped. Use constants, and quote them if necessary.
 //
+// # GORM
+//
+// Save lets a stale write through, because it upserts if the guard matches no row. Use Updates
+// with a map, because a struct omits zero values. Put the mark in the map, and the row's key in
+// Where. Pass the row count to Check as a [database/sql/driver.RowsAffected].
+//
 // # MySQL
 //
 // On MySQL, Column guards an UPDATE if you follow three rules. They are tested on MySQL 9.6
@@ -58,6 +64,10 @@ func (c Column) Set(token string) string { return c.Name + " = " + token }
 // Admits returns the parenthesized guard condition for a WHERE clause. See [Column.Set] for
 // the token argument. The condition uses the token twice, so "?" needs two arguments, while
 // a numbered placeholder needs one. Bind the token as an integer, not a string.
+//
+// On PostgreSQL with GORM, sqlx or pgx's simple protocol, cast the placeholder: pass
+// "CAST(? AS bigint)" or "CAST($2 AS bigint)". Otherwise a real token can fail as out of range
+// for a 32-bit integer. MySQL rejects that cast.
 func (c Column) Admits(token string) string {
 	name := c.Name
 	if c.Table != "" {
