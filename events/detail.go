@@ -97,8 +97,8 @@ var ErrUnknownType = errors.New("events: unknown detail-type")
 
 // Envelope is an event as EventBridge delivers it to a consumer.
 type Envelope struct {
-	// ID identifies the event. Use it to deduplicate, because EventBridge delivers at least
-	// once.
+	// ID is assigned by EventBridge. If a publisher retries after a lost response, the same event
+	// gets a second ID. To deduplicate, compare the type and the content of Detail instead.
 	ID      string
 	Time    time.Time
 	Account string

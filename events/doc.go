@@ -23,9 +23,9 @@
 //
 // # Delivery
 //
-// EventBridge delivers events at least once and in any order. Deduplicate by envelope ID and
-// order by timestamp. solotick does not replay events, so configure retries on the consumer's
-// rule.
+// EventBridge delivers events at least once and in any order. Order them by timestamp. To
+// deduplicate, compare the detail-type and the detail, not [Envelope.ID]. solotick does not replay
+// events, so configure retries on the consumer's rule.
 //
 // A run continues if it cannot publish. The lock item holds the job's state, so a lost event
 // only leaves a gap in the history.

@@ -21,7 +21,7 @@
 // A lease is a lock that expires unless its holder renews it. Each lease has a fencing token, an
 // increasing number that lets a data store reject writes from earlier holders. A contender is a
 // process that is trying to acquire the lock. If the holder stops renewing, a contender takes over,
-// which can take a whole lease.
+// which can take a whole lease. A wait must cover that lease and the work of the callers ahead.
 //
 // LockTable and Lease are safe for concurrent use. The guides are docs/lock.md, docs/fencing.md and
 // docs/election.md.

@@ -59,6 +59,9 @@ type Loop[T any] struct {
 	// Handle processes one item. It may return [Skip] or [RetryAfter]. Any other error fails the
 	// run, and the next run starts with the same item.
 	//
+	// Handle must not remove or reorder the listed items, as slices.Delete does. [Items] does not
+	// copy the slice, so it would miss items, and give others the wrong idempotency key.
+	//
 	// Pass the idempotency key to the API that you call. It has the form of a UUID, and depends on
 	// the lock table, the job, the tick and the item's key. A forced rerun gets the same keys, unless
 	// the operator passes --resend or --skipped, or the original run had a later tick that covered this

@@ -22,6 +22,8 @@ import (
 // once. Any other effect of the page function can repeat after a crash. The function may return
 // [RetryAfter].
 //
+// A page may write each item only once, so merge updates of the same item.
+//
 // The cursor is stored as JSON and must change with every page. Use a number, a UTF-8 string,
 // a [Key] or a struct with exported fields. A struct can also carry running totals. Pages
 // returns [ErrInvalidCursor] for a cursor that JSON would alter, before writing its page. The JSON may have
