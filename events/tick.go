@@ -64,8 +64,8 @@ type Tick struct {
 	// Rerun identifies a forced rerun that takes several invocations. It is optional, requires
 	// Force, and has at most 64 bytes. A run with the ID of the job's latest rerun resumes that
 	// rerun, or is a duplicate if the rerun has finished this tick or started a newer one. Any
-	// other ID starts the rerun from its first page. IDs that begin with "resend-" are reserved for
-	// the solotick command.
+	// other ID starts the rerun from its first page, and one more write records that before the
+	// handler runs. IDs that begin with "resend-" are reserved for the solotick command.
 	Rerun string
 	// Partitioned is true if the event resumes only one partition of an unfinished tick.
 	// Partition is then the index of that partition, starting at 0.
