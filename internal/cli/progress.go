@@ -84,7 +84,7 @@ See docs/operations.md#unblock-a-job and docs/limits.md#progress.`,
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringVar(&f.cursor, "set-cursor", "", "resume the unfinished tick from this `cursor`")
-	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick from the beginning, which repeats finished work")
+	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick from the beginning, which repeats finished work; if only a forced rerun has a cursor, discard that rerun")
 	flags.BoolVar(&f.skipItem, "skip-item", false, "skip the item at which the job's loop failed or crashed")
 	flags.BoolVar(&f.skip, "skip", false, "mark the unfinished tick as completed, and record its interval as unprocessed")
 	flags.BoolVar(&f.closes, "close", false, "stop listing the unfinished work of --tick without running it, or close the incident of a trigger that is off")

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -50,7 +51,7 @@ func (b *Backfill) Coverage(ctx context.Context, restart bool) (*Coverage, error
 
 // rerunToResume returns the stored rerun that the backfill continues, or nil.
 func (b *Backfill) rerunToResume(s control.State, restart bool) *control.Rerun {
-	stored := unfinishedRerun(s)
+	stored := resumableRerun(s)
 	if stored == nil || restart {
 		return nil
 	}
@@ -86,4 +87,38 @@ func (b *Backfill) undoneSince(s control.State, tick time.Time) (_ time.Time, fo
 		}
 	}
 	return time.Time{}, false
+}
+
+// SplitsRun reports whether the backfill repeats only a part of an earlier run's interval. The covered argument is
+// the result of [Backfill.Coverage]. It is false for a resumed backfill, and if the history is unreadable.
+func (b *Backfill) SplitsRun(ctx context.Context, covered Coverage) bool {
+	if b.resumed {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, repeatTimeout)
+	defer cancel()
+
+	// A rule fires at any second of its minute, so a smaller difference is not another tick.
+	first, found := b.coveringRun(ctx, b.Ticks[0])
+	if found && covered.Since.Sub(first.since) >= time.Minute {
+		return true
+	}
+	last, found := b.coveringRun(ctx, b.Ticks[len(b.Ticks)-1])
+	return found && last.Tick.Sub(covered.Tick) >= time.Minute
+}
+
+// coveringEntries limits how much of the history after a tick is searched for the run that covered it.
+const coveringEntries = 200
+
+// coveringRun returns the latest completed run whose interval includes a tick.
+func (b *Backfill) coveringRun(ctx context.Context, tick time.Time) (_ pastRun, found bool) {
+	q := history.Query{From: tick, To: b.client.Now(), Limit: coveringEntries, OldestFirst: true}
+	runs, _ := completedRuns(ctx, b.client, b.Job, q) // EarlierRerun reports the error
+	for _, r := range slices.Backward(runs) {
+		if r.since.Before(tick.Truncate(time.Minute)) {
+			return r, true
+		}
+	}
+	return pastRun{}, false
 }

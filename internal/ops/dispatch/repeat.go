@@ -28,6 +28,7 @@ const (
 type pastRun struct {
 	events.Header           // At is when the run ended, or zero if it has not
 	began         time.Time // zero if unknown
+	since         time.Time // the start of its interval, if it has one
 	manual        bool      // false for a run of [RunDue], which imitates the trigger
 	forced        bool
 }
@@ -77,7 +78,8 @@ func completedRuns(ctx context.Context, c *operator.Client, j catalog.Job, q his
 		}
 		r.Tick = cmp.Or(r.RunsTick, r.Tick)
 		if within(q, r.Tick) {
-			runs = append(runs, pastRun{Header: r.Header, began: r.Began, manual: r.Forced || r.TickSource == events.KindManual, forced: r.Forced})
+			manual := r.Forced || r.TickSource == events.KindManual
+			runs = append(runs, pastRun{Header: r.Header, began: r.Began, since: r.Since, manual: manual, forced: r.Forced})
 		}
 	}
 	slices.SortFunc(runs, func(a, b pastRun) int { return a.At.Compare(b.At) })

@@ -169,7 +169,7 @@ func union(items, more []events.SkippedItem) []events.SkippedItem {
 
 // retry invokes the job once. It first selects the items, unless the retry has a position.
 func (b *Backfill) retry(ctx context.Context, s control.State, event events.Tick) (Ran, error) {
-	stored := unfinishedRerun(s)
+	stored := resumableRerun(s)
 	starts := stored == nil || stored.ID != event.Rerun
 	if starts {
 		b.Skipped, b.unrecorded = b.recordedSkips(ctx, s)

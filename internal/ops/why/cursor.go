@@ -94,10 +94,7 @@ func cursorNotes(f *Facts) (notes []string) {
 		default: // an ordinary cursor needs no explanation
 		}
 	}
-	if text, _ := f.words.Rerun(f.State, f.Now); text != "" {
-		notes = append(notes, "The "+text+".")
-	}
-	return notes
+	return append(notes, rerunNotes(f)...)
 }
 
 // cursorSteps returns the edits that unblock a job which fails at the same position in every run.
@@ -198,14 +195,4 @@ func unblockLists(f *Facts) (steps []Step) {
 		}
 	}
 	return steps
-}
-
-// resumeRerun returns the command that continues an unfinished forced rerun. It is zero if there is no such
-// rerun, if the rerun is running, or if the job has no known function.
-func resumeRerun(f *Facts) Command {
-	_, resumeFlags := f.words.Rerun(f.State, f.Now)
-	if resumeFlags == nil || !f.hasFunction() {
-		return Command{}
-	}
-	return f.run(f.State.Rerun.Tick, resumeFlags...)
 }
