@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: stable # the minimum version in go.mod stops getting security fixes sooner
           check-latest: true
           cache: false
       - run: make test-all
