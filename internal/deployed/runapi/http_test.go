@@ -25,6 +25,24 @@ func (w *fixture) send(method, path, body string) (status int, response string) 
 	if err != nil {
 		w.Fatal(err)
 	}
+	return w.do(r)
+}
+
+// sendOperation is like send, for a DynamoDB operation.
+func (w *fixture) sendOperation(operation, path, body string) (status int, response string) {
+	w.Helper()
+	r, err := http.NewRequestWithContext(w.Context(), http.MethodPost, w.server.url+path, strings.NewReader(body))
+	if err != nil {
+		w.Error(err)
+		return 0, ""
+	}
+
+	r.Header.Set("X-Amz-Target", target+operation)
+	return w.do(r)
+}
+
+func (w *fixture) do(r *http.Request) (status int, response string) {
+	w.Helper()
 	res, err := http.DefaultClient.Do(r)
 	if err != nil {
 		w.Error(err)
@@ -166,21 +184,9 @@ func TestRetriedRequestIsAppliedOnce(t *testing.T) {
 	w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDelay, Wait: 100 * time.Millisecond, Count: -1})
 	w.mustComplete(func(*singleton.Run) {
 		send := func(token, items string) (int, string) {
-			r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, w.server.url, strings.NewReader(`{"ClientRequestToken":"`+token+`","TransactItems":[`+items+`]}`))
-			if err != nil {
-				t.Error(err)
-				return 0, ""
-			}
-			r.Header.Set("X-Amz-Target", target+"TransactWriteItems")
-			res, err := http.DefaultClient.Do(r)
-			if err != nil {
-				t.Error(err)
-				return 0, ""
-			}
-			defer res.Body.Close()
-			text, _ := io.ReadAll(res.Body)
-			return res.StatusCode, string(text)
+			return w.sendOperation("TransactWriteItems", "", `{"ClientRequestToken":"`+token+`","TransactItems":[`+items+`]}`)
 		}
+
 		var threads sync.WaitGroup
 		for range 3 {
 			threads.Go(func() {
@@ -190,9 +196,21 @@ func TestRetriedRequestIsAppliedOnce(t *testing.T) {
 			})
 		}
 		threads.Wait()
+		if n := w.n("a"); n != "1" {
+			t.Errorf("concurrent requests wrote the item %s times, want 1", n)
+		}
+
+		if status, text := send("one", addA); status != http.StatusOK {
+			t.Errorf("later retry: %d %s", status, text)
+		}
+		if n := w.n("a"); n != "1" {
+			t.Errorf("after a later retry, the item was written %s times, want 1", n)
+		}
+
 		if status, text := send("one", strings.ReplaceAll(addA, `"a"`, `"b"`)); status != http.StatusBadRequest || !strings.Contains(text, "IdempotentParameterMismatchException") {
 			t.Errorf("different request with the same token: %d %s", status, text)
 		}
+
 		// A failed request can be retried.
 		fresh := strings.Replace(addA, `"UpdateExpression"`, `"ConditionExpression":"attribute_not_exists(pk)","UpdateExpression"`, 1)
 		if status, _ := send("two", fresh); status != http.StatusBadRequest {
