@@ -20,3 +20,26 @@ func TestLockNameIsFrozen(t *testing.T) {
 		}
 	}
 }
+
+// Any other attempt field gives each attempt a separate lock. Ignoring that field too would rename the
+// locks of deployed jobs, which would lose their progress.
+func TestLockNameIgnoresOnlyQuotedAttemptWithExecutionID(t *testing.T) {
+	lock := func(fields string) string {
+		event := `{"tick": "2026-01-01T00:00:00Z", ` + fields + `}`
+		return new(Config).Classify([]byte(event)).Trigger
+	}
+
+	for _, c := range []struct {
+		name, first, retry string
+		wantSame           bool
+	}{
+		{"both fields", `"execution_id": "a", "attempt": "1"`, `"execution_id": "b", "attempt": "2"`, true},
+		{"no execution_id", `"attempt": "1"`, `"attempt": "2"`, false},
+		{"unquoted attempt", `"execution_id": "a", "attempt": 1`, `"execution_id": "b", "attempt": 2`, false},
+	} {
+		first, retry := lock(c.first), lock(c.retry)
+		if same := first == retry; same != c.wantSame {
+			t.Errorf("%s: got the locks %q and %q, want the same lock: %t", c.name, first, retry, c.wantSame)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package trigger_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/solotick/solotick/internal/deployed/trigger"
 )
@@ -26,5 +27,33 @@ func TestIgnoresTickOfRebuiltDefaultEvent(t *testing.T) {
 	before, _ := c.Predict(source(rebuilt))
 	if after, _ := c.Predict(source(remedy)); after.Guarantee != trigger.OncePerTick || after.Trigger != before.Trigger {
 		t.Errorf("the remedy changes %+v to %+v", before, after)
+	}
+}
+
+func TestForcingInputIsNotOncePerTick(t *testing.T) {
+	source := trigger.Source{
+		ARN:   "arn:aws:scheduler:us-east-1:1:schedule/default/a",
+		Input: `{"tick": "<aws.scheduler.scheduled-time>", "force": true}`,
+	}
+
+	got, _ := trigger.Config{}.Predict(source)
+	if got.Guarantee != trigger.OneAtATime {
+		t.Errorf("got %q, want %q", got.Guarantee, trigger.OneAtATime)
+	}
+}
+
+func TestTransformerReadsListElement(t *testing.T) {
+	source := trigger.Source{
+		ARN:   "arn:aws:events:us-east-1:1:rule/a",
+		Input: `{"rule": <rule>}`,
+		Paths: map[string]string{"rule": "$.resources[0]"},
+	}
+
+	got, err := source.Event(time.Unix(60, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := `{"rule": "` + source.ARN + `"}`; string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

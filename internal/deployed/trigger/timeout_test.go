@@ -68,3 +68,23 @@ func TestExceedsOldLimit(t *testing.T) {
 		}
 	}
 }
+
+// A slow initialization shortens the retry's invocation, but not the lease of the run that crashed.
+func TestSlowInitLeavesTimeForTakeover(t *testing.T) {
+	const timeout, initTime = 30 * time.Second, 10 * time.Second
+	var config trigger.Config
+
+	crashed, err := config.SpecWithin("a", timeout, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	retry, err := config.SpecWithin("a", timeout-initTime, initTime)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	wait := timeout - initTime - retry.Reserve - retry.WorkTime
+	if wait <= crashed.Lease {
+		t.Errorf("a wait of %s cannot take over a lease of %s", wait, crashed.Lease)
+	}
+}
