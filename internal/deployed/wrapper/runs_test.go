@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -133,13 +134,18 @@ func checkChildrenExited(t *testing.T, f *wrappertest.Function) {
 		if _, err := fmt.Sscan(one[1], &pid); err != nil {
 			t.Fatal(err)
 		}
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		exited := strings.Contains(string(stat), ") Z ") || strings.Contains(string(stat), ") X ")
-		if !exited && syscall.Kill(pid, 0) == nil {
+		if isRunning(pid) {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 			t.Errorf("process %d is still running", pid)
 		}
 	}
+}
+
+// isRunning is false for a zombie, because an orphan may never be reaped.
+func isRunning(pid int) bool {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	exited := strings.Contains(string(stat), ") Z ") || strings.Contains(string(stat), ") X ")
+	return !exited && syscall.Kill(pid, 0) == nil
 }
 
 func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
@@ -158,17 +164,45 @@ func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
 	}
 }
 
+// Lambda rejects Pdeathsig, so the runtime must stay in the process group that is killed with the wrapper.
 func TestRuntimeDiesWithWrapper(t *testing.T) {
 	t.Parallel()
-	f := function(t, "runtime", nil, time.Minute)
+	checkRuntimeDiesWithWrapper(t, function(t, "runtime", nil, time.Minute, withoutLogStream))
+}
+
+// withoutLogStream starts the runtime without the variable by which the emulator finds and kills stray processes.
+func withoutLogStream(f *lambda.Function) {
+	f.Args = slices.Insert(f.Args, 1, "/usr/bin/env", "-u", "AWS_LAMBDA_LOG_STREAM_NAME")
+}
+
+// checkRuntimeDiesWithWrapper kills the wrapper during a run, and waits for the runtime to exit.
+func checkRuntimeDiesWithWrapper(t *testing.T, f *wrappertest.Function) {
+	t.Helper()
+	var runtime handlerResponse
+	if err := json.Unmarshal(f.MustSucceed(tick(1, ""), singleton.Completed).Response, &runtime); err != nil {
+		t.Fatal(err)
+	}
+
 	done := make(chan lambda.Result)
-	go func() { done <- f.Invoke(tick(1, "sleep")) }()
-	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "handling") })
+	go func() { done <- f.Invoke(tick(2, "sleep")) }()
+	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "handling: sleep") })
+	if !isRunning(runtime.PID) {
+		t.Fatal("the runtime exited before the wrapper was killed")
+	}
+
 	if err := syscall.Kill(at.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
+	for began := time.Now(); isRunning(runtime.PID); time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			_ = syscall.Kill(runtime.PID, syscall.SIGKILL)
+			t.Error("the runtime outlived the wrapper")
+			break
+		}
+	}
+
 	if res := <-done; res.FunctionError != lambda.ErrorExit {
-		t.Errorf("%s", res.Payload)
+		t.Errorf("got %s, want %s", res.Payload, lambda.ErrorExit)
 	}
 }
 

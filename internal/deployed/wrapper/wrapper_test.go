@@ -43,6 +43,12 @@ func TestMain(m *testing.M) {
 	case os.Args[1] == "runtime":
 		cleanUpOnSIGTERM()
 		lambda.Start(handle)
+	case os.Args[1] == "detached runtime":
+		if err := syscall.Setpgid(0, 0); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		lambda.Start(handle)
 	case os.Args[1] == "slow runtime":
 		time.Sleep(3 * time.Second)
 		lambda.Start(handle)
