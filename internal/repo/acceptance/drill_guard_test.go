@@ -96,6 +96,13 @@ var accidents = []drillPlan{
 		d.copyFromOldStack()
 		d.followWhy()
 	}},
+	{name: "redeployed-stack", kinds: stackKinds, steps: func(d *drill) {
+		d.deleteStack()
+		d.wantRejection("report", d.deploy)
+
+		d.copyFromOldTable()
+		d.followWhy()
+	}},
 	{name: "deleted-item-with-short-catch-up", kinds: "go", steps: func(d *drill) {
 		d.f.Spec = `{"catchUp":"` + d.NextDue(&d.f, simulation.Night).Sub(simulation.Night).String() + `"}`
 		d.deploy()

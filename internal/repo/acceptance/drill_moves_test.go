@@ -115,6 +115,33 @@ var moveDrills = []drillPlan{
 		d.convertToNamed()
 	}},
 	{name: "stack", kinds: stackKinds, keepsPause: true, steps: (*drill).moveStack},
+	{name: "redeploy", kinds: stackKinds, keepsPause: true, steps: (*drill).redeployStack},
+	{name: "redeploy-enabled", kinds: stackKinds, steps: func(d *drill) {
+		d.deleteStack()
+		d.deploy()
+		d.copyFromOldTable()
+	}},
+	{name: "redeploy-in-mid-tick", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
+		d.warned = append(d.warned, d.failNextTick(1, simulation.ErrDown))
+		d.data.fix()
+		d.redeployStack()
+	}},
+	{name: "redeploy-after-run", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
+		d.warned = d.data.audit().done
+		d.deleteStack()
+		d.deploy()
+		d.passTick()
+		d.copyFromOldTable()
+	}},
+	{name: "redeploy-during-run", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
+		d.warned = d.data.audit().done
+		d.deleteStack()
+		d.deploy()
+		d.data.failAt(rowsOf(d.data.lastDone())[1], simulation.ErrDown)
+		d.passTick()
+		d.data.fix()
+		d.copyFromOldTable()
+	}},
 	{name: "region", kinds: adoptedKinds + stackKinds, keepsPause: true, steps: (*drill).moveRegion},
 	{name: "template", kinds: "stack", keepsPause: true, steps: (*drill).leaveTemplate},
 }
@@ -200,6 +227,38 @@ func (d *drill) copyFromOldStack() {
 	d.do(s.next("pause", names))
 	d.wantStatus(d.readStatus(s.next("status", names)), d.data.lastDone(), true)
 	d.startFrom(s.next("--start-from", names), d.lock())
+	d.finishMove()
+}
+
+func (d *drill) redeployStack() {
+	d.deleteStack()
+	d.disable()
+	d.copyFromOldTable()
+}
+
+// deleteStack removes the job, but keeps its lock table. The next deployment gets an empty table.
+func (d *drill) deleteStack() {
+	d.RemoveJob(d.f.Name)
+	d.DeleteTrigger(d.f.Name)
+	d.DeleteFunction(&d.f)
+	d.moveOn()
+}
+
+// copyFromOldTable starts at step 2.
+func (d *drill) copyFromOldTable() {
+	s := d.moveSection("Redeploy a deleted stack")
+	d.do(s.next("pause", nil))
+
+	old := d.readStatus(s.next("status", placeholders{"JOB": d.f.Name, "OLD_TABLE": oldResource}))
+	if (old.Paused != nil) != d.wasPaused {
+		d.problem("the old table shows the pause %v, want paused=%t", old.Paused, d.wasPaused)
+	}
+
+	if lockItem(d.Installation, d.lock())["cursor"] != nil {
+		d.Want(exitCannotRun, "progress report --skip --reason done --tick "+utcText(old.Done), "has already saved a checkpoint")
+		d.resetLock(d.lock(), old.Done)
+	}
+	d.setLastTick(old.Done)
 	d.finishMove()
 }
 

@@ -240,7 +240,7 @@ func (d *drill) cli(ctx context.Context, args []string, terminal simulation.Term
 	if d.inStack && !slices.Contains(args, "--table") && !slices.Contains(args, "--stack") {
 		args = append([]string{"--stack", "solotick"}, args...)
 	}
-	if slices.Contains(args, "old") {
+	if slices.Contains(args, "old") || slices.Contains(args, oldResource) {
 		terminal.AWS.HTTPClient = oldStack{account: d.origin.Account, other: terminal.AWS.HTTPClient}
 	}
 	return simulatedCLI(ctx, args, terminal)

@@ -63,6 +63,7 @@ const sampleDrills = `
 	bypass/go/frequent bypass/plain/nightly bypass/stack/paused bypass-in-outage/long/nightly bypass-in-outage/stack-long/nightly
 	to-long-after-miss/plain/nightly to-plain-in-mid-tick/long/nightly function-to-named/plain/frequent adopted-to-named/plain/paused
 	stack/stack/frequent region/plain/frequent region/long/paused template/stack/nightly
+	redeploy/stack/paused redeploy-in-mid-tick/stack-long/frequent redeploy-during-run/stack/frequent
 	reset-between-ticks/go/frequent repair-tick/go/nightly repair/long/paused repair-after-crash/go/nightly raise-token-after-crash/partitioned/nightly
 	repair-early-tick/go/frequent repair-early-tick/plain/frequent repair-future-tick/stack/frequent repair-without-pause/long/frequent
 	rename-left-disabled/stack/frequent after-left-disabled/long/frequent rename-from-wrong-job/go/frequent
