@@ -89,9 +89,10 @@ test-runtimes: $(RIE) ## test Python, Node.js and Java functions with the wrappe
 # The race detector needs a C compiler that Go can use.
 RACE := $(shell CGO_ENABLED=1 go env CC >/dev/null 2>&1 && command -v $$(go env CC) >/dev/null 2>&1 && echo -race)
 
+# The tag nomsgpack omits a dependency of Gin that is slow to compile.
 .PHONY: test-postgres
 test-postgres: ## test SQL fencing on PostgreSQL
-	.ci/with-postgres go -C integration test $(RACE) -tags postgres -run '^TestPostgres' -count=1 -parallel 8 ./sqlfence ./samples $(ARGS)
+	.ci/with-postgres go -C integration test $(RACE) -tags postgres,nomsgpack -run '^TestPostgres' -count=1 -parallel 8 ./sqlfence ./samples $(ARGS)
 
 .PHONY: test-mysql
 test-mysql: ## test the MySQL sample (needs micromamba)
