@@ -16,7 +16,7 @@ func TestNewSkipsCountsOnlyFinishedWork(t *testing.T) {
 		return control.State{Tick: done, SkippedTotal: total, Skipped: items}
 	}
 	rerunning := lock(2, last, last)
-	rerunning.Rerun = &control.Rerun{Tick: done}
+	rerunning.Rerun = &control.Rerun{Tick: done, Cursor: "7"}
 	if got := health.NewSkips(lock(2, last, old), 1, old.Tick); len(got.Items) != 1 || got.Items[0] != last {
 		t.Errorf("after a reported rerun of an older tick: %+v", got)
 	}
@@ -49,9 +49,10 @@ func TestNewSkipsWaitForRunOfSameTick(t *testing.T) {
 		{"idle", nil, nil, 1},
 		{"run of the tick", &control.Record{Tick: hour(1)}, nil, 0},
 		{"run of another tick", &control.Record{Tick: hour(3)}, nil, 1},
-		{"rerun of the tick", nil, &control.Rerun{Tick: hour(1)}, 0},
+		{"rerun of the tick", nil, &control.Rerun{Tick: hour(1), Cursor: "7"}, 0},
+		{"rerun without a checkpoint", nil, &control.Rerun{Tick: hour(1)}, 1},
 		{"finished rerun", nil, &control.Rerun{Tick: hour(1), Done: true}, 1},
-		{"rerun of another tick", nil, &control.Rerun{Tick: hour(2)}, 1},
+		{"rerun of another tick", nil, &control.Rerun{Tick: hour(2), Cursor: "7"}, 1},
 	} {
 		lock := control.State{Tick: hour(2), Run: c.run, Rerun: c.rerun, Skipped: []events.SkippedItem{{Tick: hour(1)}}, SkippedTotal: 1}
 		if got := health.NewSkips(lock, 0, time.Time{}).New; got != c.want {

@@ -88,3 +88,38 @@ func TestStartFromReadsOldJobAgainAfterConfirmation(t *testing.T) {
 		}
 	})
 }
+
+// A table without a sort key cannot store a closure, but its jobs record their reruns.
+func TestCloseDismissesRerunWithoutRecords(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clientOf(t, dynamotest.New())
+		var e Edit
+		e.Job.Spec = job.Spec{Name: "report"}
+		e.Confirm = func(string) error { return nil }
+
+		tick := time.Now()
+		run := func(event events.Tick, result error) {
+			_, err := singleton.Do(t.Context(), c.Locks, e.Job.Spec, event, func(context.Context, *singleton.Run) error { return result })
+			if !errors.Is(err, result) {
+				t.Fatalf("got %v, want %v", err, result)
+			}
+		}
+		look := func() control.State {
+			s, err := c.Look(t.Context(), "report")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+		run(events.Tick{Time: tick}, nil)
+		run(events.Tick{Time: tick, Source: events.KindManual, Force: true, Rerun: "r1"}, errors.New("status 503"))
+
+		e.Seen = look()
+		if _, err := Close(t.Context(), c, e, tick, tick); err != nil {
+			t.Fatal(err)
+		}
+		if r := look().Rerun; r != nil {
+			t.Errorf("the rerun remains: %+v", r)
+		}
+	})
+}

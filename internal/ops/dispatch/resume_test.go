@@ -19,11 +19,12 @@ func TestCanResumeOnlyMatchingRerun(t *testing.T) {
 	}{
 		{"same command", func(*Backfill) {}, true},
 		{"no rerun", func(b *Backfill) { b.Unfinished = nil }, false},
+		{"no position", func(b *Backfill) { b.Unfinished.Cursor = "" }, false},
 		{"has a resume token", func(b *Backfill) { b.resumed = true }, false},
 		{"other flags", func(b *Backfill) { b.token.id = itemloop.ResendPrefix + "new" }, false},
 		{"other tick", func(b *Backfill) { b.Unfinished.Tick = clockAt(3) }, false},
 	} {
-		b := &Backfill{Ticks: []time.Time{clockAt(2)}, Unfinished: &control.Rerun{ID: "1-abcdefgh", Tick: clockAt(2)}}
+		b := &Backfill{Ticks: []time.Time{clockAt(2)}, Unfinished: &control.Rerun{ID: "1-abcdefgh", Tick: clockAt(2), Cursor: "7"}}
 		c.edit(b)
 		if got := b.CanResume(); got != c.want {
 			t.Errorf("%s: CanResume = %t, want %t", c.name, got, c.want)

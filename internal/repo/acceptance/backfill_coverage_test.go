@@ -201,3 +201,45 @@ func TestForcedRunOfPlainFunctionAnnouncesNoInterval(t *testing.T) {
 		}
 	})
 }
+
+func TestForcedRunWarnsIfItSplitsEarlierRun(t *testing.T) {
+	for name, f := range map[string]simulation.Function{
+		"rule":       {Runtime: simulation.GoStart},
+		"schedule":   {Runtime: simulation.GoStart, Scheduler: true},
+		"partitions": {Spec: `{"finishWithin":"30m","partitions":2}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(s *simulation.Installation) {
+				wantWarning := func(flags string, want bool) {
+					s.Helper()
+					out := s.Shell("run report --force " + flags)
+					if got := strings.Contains(out.Stderr, "#rerun-ticks-that-one-run-covered"); got != want {
+						s.Errorf("%s: warned is %t, want %t:\n%s", flags, got, want, out)
+					}
+				}
+				f.Name = "report"
+				f.Schedule = simulation.Hourly
+				s.Deploy(&f)
+
+				s.Until(nightMinute(70))
+				s.Want(exitOK, "pause report --reason test")
+				s.Until(nightMinute(239))
+				s.Want(exitOK, "resume report")
+				s.Until(nightMinute(310)) // the run of 06:00 covers three ticks
+				s.Answers = "n\n"
+
+				wantWarning("--tick 03:00", false)
+				wantWarning("--tick 04:00", true)
+				wantWarning("--tick 06:00", true)
+				wantWarning("--tick 07:00", false)
+				wantWarning("--from 03:00 --to 05:00", true)
+				wantWarning("--from 05:00 --to 07:00", true)
+
+				wantWarning("--from 04:00 --to 06:00 --yes", false)
+				s.Pass(time.Minute)
+				wantWarning("--tick 04:00", false)
+				wantWarning("--tick 06:00", false)
+			})
+		})
+	}
+}

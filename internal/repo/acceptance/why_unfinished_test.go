@@ -306,3 +306,29 @@ func TestPrintedCommandsNameTheirRegion(t *testing.T) {
 		}
 	})
 }
+
+func TestWhyLogCommandStartsAtFirstUnrecordedTick(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		wantLogSince := func(line, since string) {
+			s.Helper()
+			if out := s.Shell(line); !strings.Contains(out.Stdout, "/report --since "+since) {
+				s.Errorf("no command shows all log streams since %s:\n%s", since, out)
+			}
+		}
+		f := s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
+		s.PassTicks(f, 1)
+
+		s.DropTicks = true
+		s.PassTicks(f, 4)
+		wantLogSince("why report", "2000-01-03T02:59:5")
+
+		s.DropTicks = false
+		s.PassTicks(f, 1)
+		wantLogSince("why report", "2000-01-03T02:59:5")
+		wantLogSince("why report --at 05:00", "2000-01-03T04:59:5")
+
+		f.Fails = true
+		s.PassTicks(f, 1)
+		wantLogSince("why report", "2000-01-03T02:59:5")
+	})
+}
