@@ -73,6 +73,7 @@ See docs/limits.md#check.`,
 				return err
 			}
 			stack.AllowSilentAlarms = silent
+			stack.Command = t.commandLine
 			all := check.All()
 			if client.IsInstallation() {
 				all = stack.Adopt(jobs)

@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/internal/ops/check"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // The fake account supports the same operations as `solotick up`. Other checks are not tried.
@@ -51,6 +54,22 @@ func testCheck(t *testing.T) {
 		w.Manifest.Jobs[i].Schedule = ""
 	}
 	w.want(exitCannotRun, "check", "access denied: dynamodb:DescribeTable", checkError(check.Report{}).Error())
+}
+
+func TestCheckPointsToWhyIfJobNeverCompleted(t *testing.T) {
+	inVirtualTime(t, testCheckPointsToWhyIfJobNeverCompleted)
+}
+
+func testCheckPointsToWhyIfJobNeverCompleted(t *testing.T) {
+	w := newWorld(t)
+	w.SetHandler("report", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
+	w.want(exitFailed, "run report --tick now")
+	w.want(exitOK, "check report --json", "`solotick why report`")
+
+	delete(w.env, "SOLOTICK_STACK")
+	why := "--stack " + testStack + " why report"
+	w.want(exitOK, "check report --json --stack "+testStack, "`solotick "+why+"`")
+	w.want(exitFailed, why, "disk full")
 }
 
 func TestCheckFailsAfterTransientError(t *testing.T) {

@@ -28,6 +28,9 @@ const (
 	starvedAttempts = 3
 )
 
+// PacedForLambda returns a configuration whose clients together stay within Lambda's request quota.
+func PacedForLambda(cfg aws.Config) aws.Config { return paced(cfg, lambdaRate) }
+
 // paced returns a configuration whose clients together start at most rate operations per second. They make up to
 // maxAttempts attempts of an operation, and an operation that stays throttled delays the new ones.
 func paced(cfg aws.Config, rate int) aws.Config {

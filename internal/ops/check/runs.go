@@ -69,7 +69,7 @@ func (s *Stack) invoke(ctx context.Context, j *InspectedJob) testRun {
 		return noRun(requestFailed(err, "dynamodb:GetItem"))
 	}
 	if state.Tick.IsZero() {
-		return noRun(notTried("the job has not completed a tick yet: check again after its first run"))
+		return noRun(notTried("the job has not completed a tick yet: check again after its first run; if that run was already due, see `%s`", s.Command("why", j.Name())))
 	}
 
 	input, err := j.inputFor(state.Tick)

@@ -28,6 +28,7 @@ import (
 	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/internal/check/permission"
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -65,20 +66,29 @@ type Services struct {
 		DescribeAlarms(context.Context, *cloudwatch.DescribeAlarmsInput, ...func(*cloudwatch.Options)) (*cloudwatch.DescribeAlarmsOutput, error)
 	}
 
-	config aws.Config // for the requests about an adopted function's observer
+	config aws.Config // for the Lambda requests about an adopted function's observer
 }
 
 // Clients returns SDK clients for cfg. The db argument is the client for the lock table.
 func Clients(cfg aws.Config, db *dynamodb.Client) Services {
-	functions := lambda.NewFromConfig(cfg, func(o *lambda.Options) {
+	paced := lambdaConfig(cfg)
+	functions := lambda.NewFromConfig(paced, func(o *lambda.Options) {
 		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
 			o.HTTPClient = client.WithTimeout(lambdalimit.OldTimeout + time.Minute) // Invoke responds only after the run ends
 		}
 	})
-	roles := iam.NewFromConfig(cfg, func(o *iam.Options) { o.RetryMaxAttempts = 10 }) // the simulator has a low rate limit
+
 	return Services{
-		DynamoDB: db, IAM: roles, Lambda: functions, Scheduler: scheduler.NewFromConfig(cfg), Rules: eventbridge.NewFromConfig(cfg),
-		SQS: sqs.NewFromConfig(cfg), SNS: sns.NewFromConfig(cfg), Logs: cloudwatchlogs.NewFromConfig(cfg), Metrics: cloudwatch.NewFromConfig(cfg), config: cfg,
+		DynamoDB:  db,
+		IAM:       iam.NewFromConfig(simulatorConfig(cfg)),
+		Lambda:    functions,
+		Scheduler: scheduler.NewFromConfig(cfg),
+		Rules:     eventbridge.NewFromConfig(cfg),
+		SQS:       sqs.NewFromConfig(cfg),
+		SNS:       sns.NewFromConfig(cfg),
+		Logs:      cloudwatchlogs.NewFromConfig(cfg),
+		Metrics:   cloudwatch.NewFromConfig(cfg),
+		config:    paced,
 	}
 }
 
@@ -90,6 +100,8 @@ type Stack struct {
 	Jobs     []*InspectedJob
 	// AllowSilentAlarms lets an alarm without an action pass, and skips the topics. Disabled actions still fail.
 	AllowSilentAlarms bool
+	// Command formats a solotick command for a finding. The default selects only the stack.
+	Command func(args ...string) string
 
 	table    *types.TableDescription // nil if the lock table could not be read
 	tableErr error
@@ -134,6 +146,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 
 	services.Logs = newPacedLogs(services.Logs)
 	s := &Stack{Name: name, Manifest: m, AWS: services, account: arn.ARN{Partition: partition, Region: region, AccountID: anyAccount}}
+	s.Command = shell.Solotick{Stack: name}.Command
 
 	var reading sync.WaitGroup
 	reading.Go(func() {
