@@ -20,6 +20,8 @@ import (
 	"github.com/solotick/solotick"
 )
 
+var allRows = []string{"a", "b", "later"}
+
 var due = map[string]time.Time{
 	"a":     time.Date(2000, 12, 31, 23, 58, 0, 0, time.UTC),
 	"b":     time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC),
@@ -37,9 +39,9 @@ func charges(item solotick.Key) string {
 	return "0"
 }
 
-func increments(run *solotick.Run) (writes []types.TransactWriteItem) {
-	for row, at := range due {
-		if at.After(run.Since) && !at.After(run.Tick) {
+func increments(run *solotick.Run, rows ...string) (writes []types.TransactWriteItem) {
+	for _, row := range rows {
+		if at := due[row]; at.After(run.Since) && !at.After(run.Tick) {
 			writes = append(writes, types.TransactWriteItem{Update: &types.Update{
 				TableName:                 new("rows"),
 				Key:                       key(row),
@@ -49,6 +51,70 @@ func increments(run *solotick.Run) (writes []types.TransactWriteItem) {
 		}
 	}
 	return writes
+}
+`
+
+// clientHandlers has more of the user's code: handlers that use a DynamoDB client.
+const clientHandlers = `package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/solotick/solotick"
+)
+
+type biller struct{ db *dynamodb.Client }
+
+func (b biller) work(ctx context.Context, run *solotick.Run) error {
+	switch os.Getenv("BUG") {
+	case "ignored-error":
+		_ = b.charge(ctx, run)
+		return nil
+	case "double-count":
+		return b.resetAndAdd(ctx, run)
+	}
+	return b.charge(ctx, run)
+}
+
+func (b biller) charge(ctx context.Context, run *solotick.Run) error {
+	return solotick.Pages(ctx, run, func(ctx context.Context, cursor solotick.Key) ([]types.TransactWriteItem, solotick.Key, error) {
+		page, err := b.db.Scan(ctx, &dynamodb.ScanInput{TableName: new("rows"), ExclusiveStartKey: cursor, Limit: new(int32(2))})
+		if err != nil {
+			return nil, nil, err
+		}
+
+		var rows []string
+		for _, item := range page.Items {
+			rows = append(rows, item["pk"].(*types.AttributeValueMemberS).Value)
+		}
+		return increments(run, rows...), page.LastEvaluatedKey, nil
+	})
+}
+
+// resetAndAdd survives a crash and a stall, but counts twice if the SDK repeats the ADD.
+func (b biller) resetAndAdd(ctx context.Context, run *solotick.Run) error {
+	for _, write := range increments(run, allRows...) {
+		for n, update := range []string{"SET charges = :n, fence = :token", "ADD charges :n"} {
+			_, err := b.db.UpdateItem(ctx, &dynamodb.UpdateItemInput{
+				TableName:           new("rows"),
+				Key:                 write.Update.Key,
+				UpdateExpression:    &update,
+				ConditionExpression: new("attribute_not_exists(fence) OR fence <= :token"),
+				ExpressionAttributeValues: solotick.Key{
+					":n":     &types.AttributeValueMemberN{Value: fmt.Sprint(n)},
+					":token": &types.AttributeValueMemberN{Value: fmt.Sprint(run.Token())},
+				},
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 `
 
@@ -89,11 +155,27 @@ func (u *user) checkCrashTest(job string) {
 	u.replace(test, `return errors\.New.*`, checkBody)
 	u.wantFailure(goTest, "has 0 charges") // the handler is idle
 
-	u.replace(handler, `slog\.InfoContext.*`, `if writes := increments(run); len(writes) > 0 { return run.Write(ctx, writes...) }`)
+	u.replace(handler, `slog\.InfoContext.*`, `if writes := increments(run, allRows...); len(writes) > 0 { return run.Write(ctx, writes...) }`)
 	u.wantFailure(goTest, "has 2 charges")
 
 	u.replace(handler, `run\.Write\(`, "run.Commit(")
 	if out := u.sh(goTest); !strings.Contains(out, crashCase) {
 		u.Error("the test does not crash the job")
+	}
+
+	u.save(dir+"/biller.go", clientHandlers)
+	defer u.sh("rm " + dir + "/biller.go")
+	u.replace(test, `return work .*`, "return biller{db}.work")
+	u.sh(goTest)
+
+	// Each of these bugs passes with one of the two retry settings.
+	for _, bug := range []struct{ name, symptom, missedBy string }{
+		{"ignored-error", "has 0 charges", "attempts=3"},
+		{"double-count", "has 2 charges", "attempts=1"},
+	} {
+		out := u.wantFailure("BUG="+bug.name+" "+goTest, bug.symptom)
+		if !strings.Contains(out, "PASS: TestACrashAtEachRequest/"+bug.missedBy+" ") {
+			u.Errorf("%s does not pass with %s, so the other setting is untested", bug.name, bug.missedBy)
+		}
 	}
 }
