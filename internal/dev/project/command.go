@@ -221,7 +221,11 @@ func (in *input) leaveToPackages(o Options, name string, j schema.JobSettings) {
 	otherLanguage := runtime != "" && !mayBeGo(runtime)
 	unmarkedImage := runtime == "" && j.Adoption.Variables[describe.Spec] == ""
 	if otherLanguage || unmarkedImage {
-		in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+in.commandHint(o, name, *j.Wrapped, true))
+		remedy := in.commandHint(o, name, *j.Wrapped, true)
+		if len(o.Packages) > 0 { // the user did not select this function
+			remedy = "to run it, invoke it by name"
+		}
+		in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+remedy)
 	}
 	if mayBeGo(runtime) {
 		in.goFunctions = append(in.goFunctions, newGoFunction(name, j))

@@ -32,10 +32,10 @@ func (in *input) commandHint(o Options, name string, code schema.Wrapped, keepEv
 	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
 }
 
-// baseCommand returns the start of a suggested command line: the current solotick subcommand
-// and the flags that select the user's templates.
+// baseCommand returns the start of a suggested command line: a subcommand and the flags that
+// select the user's templates. If the user selected jobs, the command runs only the named job.
 func (o Options) baseCommand(name string) []string {
-	if o.Only != "" {
+	if o.Only != "" || len(o.Packages) > 0 {
 		return append([]string{"solotick", "invoke", name}, o.templateFlags()...)
 	}
 	return append([]string{"solotick", "up"}, o.templateFlags()...)

@@ -108,3 +108,23 @@ func TestHintNamesNestedModulesThatUseSolotick(t *testing.T) {
 		}
 	}
 }
+
+// A program that uses cobra starts its handler from a package of subcommands.
+func TestHintForJobThatStartsOutsideMain(t *testing.T) {
+	module(t, map[string]string{
+		"cli/cli.go":     "package cli\n\nimport \"example.com/shop/start\"\n\nfunc Execute() { start.Wrap() }\n",
+		"report/main.go": "package main\n\nimport \"example.com/shop/cli\"\n\nfunc main() { cli.Execute() }\n",
+	})
+
+	if _, err := load(t, Options{}); err == nil || !strings.Contains(err.Error(), "pass the main package") {
+		t.Errorf("got %v, want the advice to pass the main package", err)
+	}
+
+	p, err := load(t, Options{Packages: []string{"./report"}})
+	if err != nil {
+		t.Fatalf("the advice fails: %v", err)
+	}
+	if got := p.Functions[0].Name(); got != "report" {
+		t.Errorf("got the job %s, want report", got)
+	}
+}

@@ -84,8 +84,10 @@ func (in *input) missingNotes(o Options, function string) (notes []string) {
 	} else if len(notes)+len(m.references) < 2 { // at most one flag is needed, and another message already suggests it
 		return notes
 	}
+
 	remedy := "run: " + shell.Line(append(o.baseCommand(function), m.flags...)...)
-	if len(o.Env)+len(o.EnvFiles)+len(o.Commands) > 0 { // do not repeat flags that may contain secrets
+	mayHaveSecrets := len(o.Env)+len(o.EnvFiles)+len(o.Commands) > 0
+	if mayHaveSecrets || len(o.Packages) > 0 { // baseCommand repeats neither those flags nor packages
 		remedy = "add: " + shell.Line(m.flags...)
 	}
 	return append(notes, function+": to set all missing values, "+remedy)

@@ -259,7 +259,7 @@ func (l *loader) noJob() error {
 			where += " under " + here + " (module root: " + root + ")"
 		}
 	}
-	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler); a function that uses `solotick install` can instead call lambda.Start(solotick.Wrap(handler)); if your function has its own go.mod, run solotick in that directory",
+	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler); a function that uses `solotick install` can instead call lambda.Start(solotick.Wrap(handler)); if another package makes that call, pass the main package, such as ./cmd/report; if your function has its own go.mod, run solotick in that directory",
 		where, l.startPackage))
 }
 
