@@ -331,7 +331,7 @@ func (s *localStack) Publish(_ context.Context, batch []alert.Record) error {
 	indent := strings.NewReplacer("\n\n", "\n\t", "\n", "\n\t")
 	for _, r := range batch {
 		_, body := alert.Topic{Command: "solotick --stack " + stack, Table: s.p.Locks}.Describe([]alert.Record{r}, shell.Printable)
-		m := Message{Event: "alert", Job: r.Job.Name, Text: "would send this alert on AWS:\n\t" + indent.Replace(strings.TrimSpace(body))}
+		m := Message{Event: "alert", Job: r.Job.Name, Text: "could send this alert on AWS:\n\t" + indent.Replace(strings.TrimSpace(body))}
 		s.p.Board.AddLine(m.Job, "trouble", m.Text)
 		s.p.queue(m)
 	}

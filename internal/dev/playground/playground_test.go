@@ -125,9 +125,11 @@ func TestTickRunsAndIsRecorded(t *testing.T) {
 	}
 }
 
-// The tour works with any job that makes fenced writes.
+// The tour works with any job that makes fenced writes, even if another job runs after it.
 func TestTourCompletes(t *testing.T) {
-	p, ctx := mustOpen(t, withShortLease(stockOptions(t)))
+	p, ctx := mustOpen(t, withFollower(withShortLease(stockOptions(t)), "report", spec.Name))
+	p.StartObserver()
+
 	at := -1
 	if err := p.runTour(ctx, spec.Name, func(step int) { at = step }); err != nil || at != len(tourSteps) {
 		t.Fatalf("the tour ended at step %d of %d: %v", at, len(tourSteps), err)

@@ -127,7 +127,7 @@ func (o Options) debugHint() string {
 // Message is a status message that `solotick up` prints.
 type Message struct {
 	At    time.Time `json:"at" doc:"time of the event"`
-	Event string    `json:"event" doc:"ready, schedule (when a job will run), changed (a job was updated), broken (a rebuild failed), failed (a run failed with a new error), yielded (a run ended early and needs FinishWithin to continue), recovered (a failing job succeeded), alert (the observer would send an alert on AWS), note, or stopping"`
+	Event string    `json:"event" doc:"ready, schedule (when a job will run), changed (a job was updated), broken (a rebuild failed), failed (a run failed with a new error), yielded (a run ended early and needs FinishWithin to continue), recovered (a failing job succeeded), alert (the observer could send an alert on AWS), note, or stopping"`
 	Job   string    `json:"job,omitempty" doc:"job name"`
 	URL   string    `json:"url,omitempty" doc:"URL of the web UI; also use it as AWS_ENDPOINT_URL for other commands"`
 	Text  string    `json:"text,omitempty" doc:"what happened"`

@@ -80,19 +80,22 @@ func (p *Playground) handler() http.Handler {
 // do performs a web UI action.
 func (p *Playground) do(ctx context.Context, a page.Action) error {
 	var j *deployedJob // set for job actions
+	deliver := func(copies int, activity string) error {
+		if err := checkDeliverable(j.Spec); err != nil {
+			return err
+		}
+
+		p.Board.AddLine(a.Job, "you", activity)
+		return p.deliverNow(ctx, a.Job, copies)
+	}
+
 	onJob := map[string]func() error{
-		"deliver": func() error {
-			p.Board.AddLine(a.Job, "you", "delivering a tick")
-			return p.deliverNow(ctx, a.Job, 1)
-		},
-		"twice": func() error {
-			p.Board.AddLine(a.Job, "you", "delivering the same tick twice concurrently")
-			return p.deliverNow(ctx, a.Job, 2)
-		},
-		"pause":  func() error { return p.pause(ctx, a.Job) },
-		"resume": func() error { return p.resume(ctx, a.Job) },
-		"tour":   func() error { return p.startTour(a.Job) },
-		"next":   func() error { return p.startNext(ctx, a.Job) },
+		"deliver": func() error { return deliver(1, "delivering a tick") },
+		"twice":   func() error { return deliver(2, "delivering the same tick twice concurrently") },
+		"pause":   func() error { return p.pause(ctx, a.Job) },
+		"resume":  func() error { return p.resume(ctx, a.Job) },
+		"tour":    func() error { return p.startTour(a.Job) },
+		"next":    func() error { return p.startNext(ctx, a.Job) },
 		"dates": func() error {
 			ticks, err := Dates{a.From, a.To}.ticks(j.Spec)
 			if err != nil {

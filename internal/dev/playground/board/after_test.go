@@ -32,3 +32,13 @@ func TestBoardShowsWhatJobWaitsFor(t *testing.T) {
 		t.Errorf("after the completion: %q", got)
 	}
 }
+
+func TestTourAvoidsJobWithAfter(t *testing.T) {
+	b := New([]project.Function{{Spec: job.Spec{Name: "import"}}, {Spec: job.Spec{Name: "report", After: "import"}}}, 1)
+	b.job("import").commits = 1
+	b.job("report").commits = 5
+
+	if got := b.Since(0).TourJob; got != "import" {
+		t.Errorf("the tour uses %q, want import", got)
+	}
+}

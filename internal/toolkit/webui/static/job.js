@@ -39,6 +39,9 @@ export class Job extends Row {
     this.done = part("", "dd");
     /** @type {(text: string, what: string, title: string) => HTMLElement} */
     const actionButton = (text, what, title) => button(element("button", { title, data: { do: what } }, text), () => act({ do: what, job: name }));
+    this.runNow = actionButton("Run now", "deliver", "Delivers a tick that is due now.");
+    this.deliverTwice = actionButton("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.");
+    this.nextTick = actionButton("Next tick", "next", "Simulates the next scheduled tick as if it were due now.");
     this.pause = button(element("button", { data: { do: "pause" } }, "Pause"), () => act({ do: this.state?.paused ? "resume" : "pause", job: name }));
     this.timeline = new Timeline(name);
     this.lock = element("div", { className: "lock" },
@@ -50,13 +53,13 @@ export class Job extends Row {
         ["expires in", this.ends, "Time left on the lease. If the holder does not renew it, another run can take over."],
         ["last done", this.done, "The latest completed tick. Runs skip this tick and older ticks."],
       ].map(([term, value, title]) => element("div", { title }, element("dt", {}, term), value))),
-      element("div", { className: "buttons" }, actionButton("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.")));
-    this.why.before(actionButton("Run now", "deliver", "Delivers a tick that is due now."));
+      element("div", { className: "buttons" }, this.deliverTwice));
+    this.why.before(this.runNow);
     this.root.id = name;
     this.root.append(
       element("div", { className: "details" },
         element("div", { className: "panel" }, this.due, this.progress.root, this.cursor,
-          element("div", { className: "buttons" }, this.pause, actionButton("Next tick", "next", "Simulates the next scheduled tick as if it were due now."), dates(name)),
+          element("div", { className: "buttons" }, this.pause, this.nextTick, dates(name)),
           this.lock),
         element("div", { className: "activity" }, this.timeline.root, this.ticks.list)));
     this.setOpen(document.body.classList.contains("proving"));
@@ -133,6 +136,9 @@ export class Job extends Row {
     write(this.headline, this.holderText(state));
     write(this.token, state.token ? String(state.token) : "none yet");
     write(this.pause, state.paused ? "Resume" : "Pause");
+    this.runNow.hidden = Boolean(state.after); // its ticks come from its upstream jobs
+    this.deliverTwice.hidden = Boolean(state.after);
+    this.nextTick.hidden = Boolean(state.after) && !state.schedule;
     write(this.done, state.done ? clock(state.done) : "–");
     this.root.classList.toggle("paused", Boolean(state.paused));
     this.root.classList.toggle("held", Boolean(state.holder));
