@@ -1,0 +1,24 @@
+// Package advice tests that an operator who runs the commands that solotick prints ends with the right data.
+//
+// Each test plays a script of faults and commands on package simulation. A simulated operator then follows
+// the printed advice until none remains, and an audit looks for lost, repeated and stale rows.
+//
+// # Scripts
+//
+// A script has a kind of job, the operator's preferred source of advice, and some steps:
+//
+//	pages why force:1!fail@in tick
+//
+// Here, the job uses Pages and the operator reads `solotick why`. The operator forces the tick of one hour
+// ago, and that rerun fails in its loop. Then the next scheduled tick runs. Two healthy ticks precede every
+// script. The file script_test.go defines the words, and job_test.go defines the kinds of job.
+//
+// This command plays one script and prints its transcript. If the script fails, it is shortened first.
+//
+//	go test ./internal/repo/advice -v -run TestCases -script 'pages why force:1!fail@in tick'
+//
+// # Limits
+//
+// The scripts have no table outages, upstream faults or closed ticks. No fault separates a row's write from
+// its checkpoint, so a row may repeat only if the operator requests that or solotick announces it.
+package advice

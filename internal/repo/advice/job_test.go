@@ -1,0 +1,271 @@
+package advice
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/lockkit/singleton/period"
+)
+
+type loop int
+
+const (
+	noLoop loop = iota
+	pagesLoop
+	itemsLoop
+	calendarLoop
+)
+
+// A jobKind is a way to write and deploy the job.
+type jobKind struct {
+	runtime     simulation.Runtime
+	spec        string
+	loop        loop
+	scheduler   bool   // the trigger is a schedule instead of a rule
+	stack       bool   // the job is in a project stack
+	partitioned bool   // a final handler publishes the output
+	upstream    string // the job that has the trigger, if any
+}
+
+var jobKinds = map[string]jobKind{
+	"plain":       {},
+	"plain-items": {loop: itemsLoop, scheduler: true},
+	"catchup":     {runtime: simulation.GoStart},
+	"items":       {runtime: simulation.GoStart, loop: itemsLoop, scheduler: true},
+	"pages":       {runtime: simulation.GoStart, loop: pagesLoop},
+	"limited":     {runtime: simulation.GoStart, spec: `{"catchUp":"1h"}`, loop: pagesLoop, scheduler: true},
+	"stack":       {runtime: simulation.GoStart, loop: pagesLoop, scheduler: true, stack: true},
+	"calendar":    {spec: `{"finishWithin":"1h"}`, loop: calendarLoop, scheduler: true},
+	"long":        {spec: `{"finishWithin":"1h"}`, loop: itemsLoop},
+	"partitions":  {spec: `{"finishWithin":"1h","partitions":2}`, loop: itemsLoop, scheduler: true, partitioned: true},
+	"after":       {spec: `{"finishWithin":"1h","after":"import"}`, loop: pagesLoop, upstream: "import"},
+}
+
+func (k jobKind) catchesUp() bool { return k.runtime == simulation.GoStart || k.spec != "" }
+
+// startCursor returns the cursor of a loop that has done nothing.
+func (k jobKind) startCursor() string {
+	if k.loop == pagesLoop {
+		return "0"
+	}
+	return `{"after_item":""}`
+}
+
+// A reportJob is the hourly job "report". Its handler clears its output if the cursor is empty, writes the
+// rows of its interval, and publishes them.
+type reportJob struct {
+	jobKind
+	sim   *simulation.Installation
+	store *store
+
+	mu    sync.Mutex
+	fault fault
+	calls []hours // the intervals of the handler's calls since setFault
+}
+
+func deploy(sim *simulation.Installation, kind jobKind) *reportJob {
+	j := &reportJob{jobKind: kind, sim: sim, store: newStore()}
+	if kind.stack {
+		spec := job.Spec{Name: "report", Schedule: simulation.Hourly, FinishWithin: time.Hour, Timeout: 30 * time.Second, Lease: 5 * time.Second}
+		sim.DeployJob(manifest.Job{Spec: spec}).Work = j.handle
+		return j
+	}
+
+	f := &simulation.Function{Name: "report", Runtime: kind.runtime, Spec: kind.spec, Scheduler: kind.scheduler, Work: j.handle}
+	if kind.partitioned {
+		f.Final = j.handle
+	}
+	if kind.upstream == "" {
+		f.Schedule = simulation.Hourly
+	} else {
+		sim.Deploy(&simulation.Function{Name: kind.upstream, Runtime: simulation.GoStart, Schedule: simulation.Hourly})
+	}
+	sim.Deploy(f)
+	return j
+}
+
+// tick returns an hour's tick. A rule's tick is a few seconds after its due time.
+func (j *reportJob) tick(hour int) time.Time {
+	if j.scheduler {
+		return dueTime(hour)
+	}
+	return dueTime(hour).Add(j.sim.RuleSecond)
+}
+
+func (j *reportJob) setFault(f fault) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.fault = f
+	j.calls = nil
+}
+
+func (j *reportJob) recentCalls() []hours {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.calls)
+}
+
+// recordCall returns the fault of a handler's call.
+func (j *reportJob) recordCall(interval hours) fault {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.calls = append(j.calls, interval)
+	if j.fault.sparesFirstTick && interval.last == j.calls[0].last {
+		return fault{}
+	}
+	return j.fault
+}
+
+// A call is one call of the handler or the final handler.
+type call struct {
+	job   *reportJob
+	run   *singleton.Run
+	fault fault
+	area  stagingArea
+	rows  []row // of the run's interval and partition
+}
+
+func (j *reportJob) handle(ctx context.Context, run *singleton.Run) error {
+	interval := hours{hourOf(run.Tick), hourOf(run.Tick)}
+	if j.catchesUp() {
+		interval.first = max(hourOf(run.Since)+1, firstHour)
+	}
+	j.sim.Note("handler: hours %v, partition %d, final %t, cursor %q", interval, run.Partition, run.Final, run.Cursor)
+
+	c := call{
+		job:   j,
+		run:   run,
+		fault: j.recordCall(interval),
+		area:  stagingArea{run.Tick.Unix(), run.Partition},
+		rows:  slices.DeleteFunc(interval.rows(), func(r row) bool { return int(r)%run.Partitions != run.Partition }),
+	}
+	if !run.Final {
+		if c.quits() {
+			return nil
+		}
+		if err := c.stage(ctx); err != nil {
+			return err
+		}
+		if j.partitioned {
+			return nil
+		}
+	}
+
+	if err := c.injectFault(ctx, afterLoop); err != nil {
+		return err
+	}
+	j.store.publish(run.Tick, interval)
+	return nil
+}
+
+// quits reports whether the handler abandons an unfinished loop. Only an operator stores the cursor "0",
+// which does not show that the handler has a loop.
+func (c call) quits() bool {
+	return c.fault.effect == quits && c.run.Cursor != "" && c.run.Cursor != "0"
+}
+
+func (c call) stage(ctx context.Context) error {
+	// A handler without a loop replaces its output in one transaction, so a fault erases nothing.
+	if c.job.loop == noLoop {
+		if err := c.injectFault(ctx, beforeLoop); err != nil {
+			return err
+		}
+		c.job.store.erase(c.area, c.rows)
+		return c.write(ctx, c.rows...)
+	}
+
+	// A calendar's handler overwrites each period instead of clearing its output.
+	if c.run.Cursor == "" && c.job.loop != calendarLoop {
+		c.job.store.erase(c.area, c.rows)
+	}
+	if err := c.injectFault(ctx, beforeLoop); err != nil {
+		return err
+	}
+
+	switch c.job.loop {
+	case pagesLoop:
+		return c.writePages(ctx)
+	case itemsLoop:
+		return c.writeItems(ctx)
+	default:
+		return c.writePeriods(ctx)
+	}
+}
+
+func (c call) writePages(ctx context.Context) error {
+	return singleton.Pages(ctx, c.run, func(ctx context.Context, i int) ([]types.TransactWriteItem, int, error) {
+		if i >= len(c.rows) {
+			return nil, 0, nil
+		}
+		next := (i + 1) % len(c.rows) // 0 ends the loop
+		return nil, next, c.write(ctx, c.rows[i])
+	})
+}
+
+func (c call) writeItems(ctx context.Context) error {
+	key := func(r row) string { return strconv.Itoa(1000 + int(r)) } // keys of equal length sort like rows
+	return singleton.Items(ctx, c.run, singleton.Loop[row]{
+		Key:         key,
+		Partitioned: true,
+		List: func(_ context.Context, after string) ([]row, bool, error) {
+			return slices.DeleteFunc(slices.Clone(c.rows), func(r row) bool { return key(r) <= after }), false, nil
+		},
+		Handle: func(ctx context.Context, r row, _ string) error { return c.write(ctx, r) },
+	})
+}
+
+func (c call) writePeriods(ctx context.Context) error {
+	calendar := period.Calendar{Unit: period.Hour, TimeZone: "UTC", First: dueTime(firstHour - 1).Format("2006-01-02T15")}
+	return calendar.Each(ctx, c.run, func(ctx context.Context, p period.Period) error {
+		return c.write(ctx, rowsOf(hourOf(p.End))...)
+	})
+}
+
+func (c call) write(ctx context.Context, rows ...row) error {
+	if c.fault.effect == yields && !wait.For(ctx, 9*time.Second) {
+		return context.Cause(ctx)
+	}
+
+	lastRow := slices.Max(rowsOf(hourOf(c.run.Tick)))
+	if slices.Contains(rows, lastRow) {
+		if err := c.injectFault(ctx, inLoop); err != nil {
+			return err
+		}
+	}
+
+	c.job.store.write(c.area, rows)
+	return nil
+}
+
+// injectFault applies the call's fault if it belongs to this place.
+func (c call) injectFault(ctx context.Context, here place) error {
+	if c.fault.place != here {
+		return nil
+	}
+
+	switch c.fault.effect {
+	case skipsItem:
+		return singleton.Skip(simulation.ErrDown)
+	case isKilled:
+		if c.job.stack {
+			simulation.ProcessOf(ctx).Kill()
+		}
+		return simulation.ErrKilled
+	case isStopped:
+		c.job.sim.Go(func() { c.job.sim.Shell("stop report --yes") })
+		<-ctx.Done()
+		return context.Cause(ctx)
+	default:
+		return simulation.ErrDown
+	}
+}

@@ -1,0 +1,147 @@
+package advice
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+const (
+	timeBetweenSteps = 2 * time.Minute
+	maxAdviceRounds  = 10
+)
+
+// A result is the outcome of a script.
+type result struct {
+	script     script
+	problem    problem
+	recognized []string // the phrases that the operator recognized
+	usedSource bool     // the script's source supplied a command
+	transcript string
+}
+
+func (r result) failed() bool { return r.problem.summary != "" }
+
+// An incident is a script in progress.
+type incident struct {
+	sim      *simulation.Installation
+	job      *reportJob
+	operator *operator
+}
+
+// play runs a script in a new installation, lets the operator repair the job, and audits the data.
+func play(t *testing.T, s script) result {
+	t.Helper()
+	kind := jobKinds[s.kind]
+	o := &operator{source: s.source, audit: newAudit()}
+
+	r := result{script: s}
+	simulation.Run(t, simulation.Options{CLI: o.runCLI, Manual: true, Stack: kind.stack}, func(sim *simulation.Installation) {
+		o.sim = sim
+		o.job = deploy(sim, kind)
+		sim.Must(sim.Check())
+
+		r.problem = incident{sim, o.job, o}.play(s.steps)
+		r.recognized = o.recognized
+		r.usedSource = o.usedSource
+		r.transcript = sim.Transcript()
+	})
+	return r
+}
+
+func (in incident) play(steps []step) problem {
+	healthyTick := step{action: "tick"}
+	in.playStep(healthyTick)
+	in.playStep(healthyTick)
+	for _, s := range steps {
+		in.playStep(s)
+	}
+
+	if !in.repair() {
+		return problem{summary: "the advice does not end"}
+	}
+	if slices.Contains(steps, step{action: "pause"}) {
+		in.sim.Shell("resume report")
+	}
+
+	// Some advice is to wait for the next tick, and that tick can reveal more unfinished work.
+	in.playStep(healthyTick)
+	if !in.repair() {
+		return problem{summary: "the advice does not end after the next tick"}
+	}
+
+	if in.sim.Shell("status report --check").Code != 0 {
+		return problem{summary: "the job is unhealthy, but no command is printed"}
+	}
+	return in.operator.audit.worstProblem(in.job.store.snapshot(), hours{firstHour, hourOf(time.Now())})
+}
+
+func (in incident) playStep(s step) {
+	in.sim.Note("==== %s", s)
+	hour := max(hourOf(time.Now())-s.age, firstHour)
+	if s.action == "tick" || s.action == "miss" {
+		hour = in.awaitNextTick()
+	}
+
+	in.job.setFault(s.fault)
+	switch s.action {
+	case "tick", "dup":
+		in.sim.Fire(cmp.Or(in.job.upstream, "report"), in.job.tick(hour))
+	case "miss":
+	case "advice":
+		in.operator.followAdvice()
+	default:
+		in.operator.runOwnCommand(s.action, hour)
+	}
+
+	in.checkAfter(timeBetweenSteps)
+	in.job.setFault(fault{})
+}
+
+// repair follows the advice until none remains. It returns false if the advice does not end.
+func (in incident) repair() bool {
+	in.sim.Note("==== repair")
+	for range maxAdviceRounds {
+		if !in.operator.followAdvice() {
+			return true
+		}
+		in.checkAfter(timeBetweenSteps)
+	}
+	return false
+}
+
+// awaitNextTick waits until just before the next tick, and returns its hour. To save CPU time, the observer
+// checks only at half past the hour.
+func (in incident) awaitNextTick() int {
+	hour := hourOf(time.Now()) + 1
+	if untilCheck := time.Until(dueTime(hour).Add(-30 * time.Minute)); untilCheck > 0 {
+		in.checkAfter(untilCheck)
+	}
+
+	in.sim.Until(dueTime(hour).Add(-time.Second))
+	return hour
+}
+
+// checkAfter lets Lambda's retries end, waits, and runs the observer's check.
+func (in incident) checkAfter(d time.Duration) {
+	in.sim.Settle()
+	in.sim.Pass(d)
+	in.sim.SendCheck()
+	in.sim.Settle()
+}
+
+// shrink removes each step that a failed script does not need for its problem.
+func shrink(t *testing.T, failure result) result {
+	t.Helper()
+	for i := range slices.Backward(failure.script.steps) {
+		shorter := failure.script
+		shorter.steps = slices.Concat(shorter.steps[:i], shorter.steps[i+1:])
+		if r := play(t, shorter); r.problem.summary == failure.problem.summary {
+			failure = r
+		}
+	}
+	return failure
+}

@@ -1,0 +1,80 @@
+package advice
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// printedCommand matches the commands that the operator follows. It omits those that only show or abandon work.
+var printedCommand = regexp.MustCompile("solotick (?:--\\w+ \\S+ )*(?:run|resume|release|watch) [^`\n]+")
+
+// A meaning is something that the operator must understand in solotick's output.
+type meaning int
+
+const (
+	repeatsWork    meaning = iota // the next command repeats finished work
+	keepsWork                     // this forced run does not redo all finished work
+	alreadyRan                    // this command may be outdated
+	offersResume                  // the prompt needs "resume" or "restart"
+	finishFirst                   // the next command must precede this command
+	resumeJobFirst                // the job is paused
+	leavesGap                     // the edit has abandoned ticks
+	isOptional                    // the preceding command is not for this handler
+)
+
+// phrases has all the wording that the operator depends on. Each phrase needs a case in testdata/cases.txt,
+// so that a reworded message fails that case instead of silently changing the operator's behavior.
+var phrases = map[string]meaning{
+	"repeats any work": repeatsWork,
+	"repeats all":      repeatsWork,
+
+	"position that it has kept": keepsWork,
+	"resumes at its position":   keepsWork,
+
+	"already rerun":        alreadyRan,
+	"already run manually": alreadyRan,
+	"probably completed":   alreadyRan,
+
+	"[resume/restart]":     offersResume,
+	"To finish it first":   finishFirst,
+	"Resume the job first": resumeJobFirst,
+	"now has a gap":        leavesGap,
+	"` only if":            isOptional,
+}
+
+// A reader interprets solotick's output, and records the phrases that it recognizes.
+type reader struct {
+	recognized []string
+}
+
+// says reports whether the text has a phrase with one of the meanings.
+func (r *reader) says(text string, meanings ...meaning) bool {
+	found := false
+	for phrase, m := range phrases {
+		if slices.Contains(meanings, m) && strings.Contains(text, phrase) {
+			r.recognized = append(r.recognized, phrase)
+			found = true
+		}
+	}
+	return found
+}
+
+// An instruction is a printed command.
+type instruction struct {
+	line      string
+	mayRepeat bool // the text before the command says that work repeats
+}
+
+// instructions returns the commands that a text tells the operator to run.
+func (r *reader) instructions(text string) []instruction {
+	var all []instruction
+	for _, match := range printedCommand.FindAllStringIndex(text, -1) {
+		start, end := match[0], match[1]
+		restOfLine, _, _ := strings.Cut(text[end:], "\n")
+		if !r.says(restOfLine, isOptional) {
+			all = append(all, instruction{line: text[start:end], mayRepeat: r.says(text[:start], repeatsWork)})
+		}
+	}
+	return all
+}
