@@ -5,6 +5,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 // rerunNotes describes the job's unfinished forced rerun, or returns nil if there is none.
@@ -23,26 +24,47 @@ func rerunNotes(f *Facts) []string {
 	return append(notes, "If this tick was part of a backfill, its later ticks have not been rerun.")
 }
 
-// rerunSteps returns the step that continues an unfinished forced rerun and, if the rerun has no position, the step
+// withRerunSteps adds the step that continues an unfinished forced rerun and, if the rerun has no position, the step
 // that dismisses it. It omits a step if the list of unfinished work has one with the same effect.
-func rerunSteps(f *Facts) (steps []Step) {
+func withRerunSteps(f *Facts, steps []Step) []Step {
 	resume := resumeRerun(f)
 	if !resume.exists() {
-		return nil
+		return steps
 	}
 
 	rerun := f.State.Rerun
+	steps = slices.Clone(steps)
 	entry, replaced := replacingEntry(f)
 	if !replaced && f.Lost == "" {
-		steps = append(steps, resume.introduce("Only an operator continues a forced rerun. To resume it:"))
+		steps = append(steps, resume.introduce("Only an operator continues a forced rerun. To "+show.ResumePhrase(rerun)+":"))
 	}
 
 	closesWithEntry := replaced && len(closingSteps(f, entry)) > 0
 	if health.OnlyStarted(rerun) && !closesWithEntry {
-		const text = "The forced rerun has no checkpoint, but may have cleared its tick's output. If that tick needs no more work, close it instead:"
-		steps = append(steps, closeCommand(f, health.Entry{First: rerun.Tick, Last: rerun.Tick}).introduce(text))
+		text := "The forced rerun of " + f.words.Tick(rerun.Tick) + " may have cleared that tick's output. If the tick needs no more work, close it instead:"
+		steps = append(steps, f.commandWithReason("progress", "--close", "--tick", exactTime(rerun.Tick)).introduce(text))
 	}
-	return steps
+
+	if replaced { // the entry stays listed even if another rerun replaces this one
+		return steps
+	}
+	return beforeOtherReruns(f, steps, resume)
+}
+
+// beforeOtherReruns moves the first step with a command before the listed reruns. A job stores only one rerun, so
+// those would discard the rerun that the command continues.
+func beforeOtherReruns(f *Facts, steps []Step, resume Command) []Step {
+	from := slices.IndexFunc(steps, func(step Step) bool { return step.Command.line == resume.line })
+	to := slices.IndexFunc(steps, func(step Step) bool {
+		return step.runs() && step.Command.listed && !step.Command.tick.After(f.State.Tick)
+	})
+	if to < 0 || from <= to {
+		return steps
+	}
+
+	step := steps[from]
+	step.Text = "First finish the rerun of " + f.words.Tick(resume.tick) + ", because another rerun discards it. " + step.Text
+	return slices.Insert(slices.Delete(steps, from, from+1), to, step)
 }
 
 // replacingEntry returns the entry whose remedy runs the tick of a forced rerun that has stopped without a position.

@@ -126,7 +126,9 @@ func TestCloseOfRerunKeepsScheduledTicksCursor(t *testing.T) {
 		r.failure = nil
 
 		r.Want(exitCannotRun, "progress report --close --tick 02:00 --reason typo")
-		r.Want(exitOK, onlyCommand(r.Installation, r.Shell("why report"), "--close"))
+		dismiss := onlyCommand(r.Installation, r.Shell("why report"), "--close")
+		r.Want(exitOK, dismiss)
+		r.Want(exitOK, dismiss, "nothing to close")
 		r.Want(exitOK, "run report --tick 04:00")
 
 		r.wantPages(4, "012")
@@ -143,7 +145,7 @@ func TestRepeatedRangeWithoutCheckpointRunsEveryTick(t *testing.T) {
 		clear(r.starts)
 
 		r.Answers = "y\n"
-		r.Want(exitOK, "run report --force --from 02:00")
+		r.Want(exitOK, "run report --force --from 02:00", "which this command replaces")
 		if want := map[int]int{2: 1, 3: 1}; !maps.Equal(r.starts, want) {
 			r.Errorf("got the starts %v, want %v", r.starts, want)
 		}
@@ -201,4 +203,50 @@ func TestFailedRerunOfMissedTicksHasOneCommand(t *testing.T) {
 			wantDoneOnce(s, f)
 		})
 	}
+}
+
+func TestWhyFinishesRerunBeforeMissedTick(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
+		s.PassTicks(f, 1)
+		s.DropTicks = true
+		s.PassTicks(f, 1)
+		s.DropTicks = false
+		s.PassTicks(f, 1)
+
+		f.Fails = true
+		s.Want(exitFailed, "run report --force --tick 02:00")
+		f.Fails = false
+		s.PassTicks(f, 1)
+
+		out := s.Shell("why report")
+		onlyCommand(s, out, "--close --tick 2000-01-03T02:00")
+		onlyCommand(s, out, "--close --tick 2000-01-03T03:00")
+
+		s.Want(exitOK, printedRun(s, "report"))
+		s.Want(exitOK, printedRun(s, "report"))
+		for minute, want := range map[int]int{0: 2, 60: 1} {
+			if got, _ := s.Effects(f, nightMinute(minute)); got != want {
+				s.Errorf("the tick of %s ran %d times, want %d", nightMinute(minute), got, want)
+			}
+		}
+	})
+}
+
+func TestFailedRerunOfListedTickHasOneCommand(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Schedule: simulation.Hourly, Items: 2})
+		s.PassTicks(f, 1)
+		f.IgnoresError = true
+		s.PassTicks(f, 1)
+		f.IgnoresError = false
+
+		f.Work = func(context.Context, *singleton.Run) error { return simulation.ErrDown }
+		s.Want(exitFailed, printedRun(s, "report"))
+		f.Work = nil
+
+		onlyCommand(s, s.Shell("why report"), "run report")
+		s.Want(exitOK, onlyCommand(s, s.Shell("status report"), "run report"))
+		wantDoneOnce(s, f)
+	})
 }
