@@ -144,8 +144,7 @@ func TestRepeatedRangeWithoutCheckpointRunsEveryTick(t *testing.T) {
 		r.failRerun("--from 02:00", 0, simulation.ErrDown)
 		clear(r.starts)
 
-		r.Answers = "y\n"
-		r.Want(exitOK, "run report --force --from 02:00", "which this command replaces")
+		r.Want(exitOK, "run report --force --from 02:00 --yes", "discards")
 		if want := map[int]int{2: 1, 3: 1}; !maps.Equal(r.starts, want) {
 			r.Errorf("got the starts %v, want %v", r.starts, want)
 		}
@@ -161,6 +160,7 @@ func TestRestartAsksBeforeDiscardingOtherTicksRerun(t *testing.T) {
 
 				r.Answers = "y\nn\n"
 				r.Want(exitFailed, restart, "discards")
+				r.Want(exitFailed, "run report --force --restart --from 02:00", "discards")
 				r.Want(exitOK, "why report", "is unfinished")
 
 				r.Want(exitOK, restart+" --yes", "discards")
