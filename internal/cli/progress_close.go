@@ -47,6 +47,8 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j catal
 	case errors.Is(err, health.ErrUseSkip):
 		skip := t.commandLine("progress", name, "--skip", "--tick", last.UTC().Format(time.RFC3339Nano), "--reason", f.reason)
 		err = fmt.Errorf("%w. To skip all work up to that tick, run `%s`", err, skip)
+	case errors.Is(err, health.ErrNothingToClose) && operator.SelectsRerun(state, last):
+		err = fmt.Errorf("cannot close the forced rerun of %s, because it has a checkpoint: to finish it, see `%s`", name, t.commandLine("why", name))
 	case errors.Is(err, health.ErrNothingToClose):
 		err = fmt.Errorf("%w, or only for a longer period, which you must close as a whole: see `%s`", err, t.commandLine("why", name))
 	}

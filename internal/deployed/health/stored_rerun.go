@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -12,6 +13,13 @@ func OnlyStarted(r *control.Rerun) bool { return r != nil && !r.Done && !Resumab
 
 // Resumable reports whether r is an unfinished rerun that has a position. The rerun may be nil.
 func Resumable(r *control.Rerun) bool { return r != nil && !r.Done && (r.Cursor != "" || r.Final) }
+
+// LastRerunIncomplete reports whether the job's latest run belongs to a completed tick, but has not itself completed.
+func LastRerunIncomplete(lock control.State) bool {
+	last := LastRun(lock)
+	tickCompleted := !last.Tick.IsZero() && !last.Tick.After(lock.Tick)
+	return tickCompleted && last.Outcome != string(singleton.Completed)
+}
 
 // RerunsOnly reports whether the entry includes the tick, and its remedy reruns only that tick. The remedy's
 // time may differ from the tick by less than a minute.

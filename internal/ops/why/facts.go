@@ -168,6 +168,15 @@ func (f *Facts) firstRunRejected() bool { return health.FirstRunRejected(f.State
 // holderAlive reports whether a run holds the lock and shows no sign of having died.
 func (f *Facts) holderAlive() bool { return f.State.Held() && !f.holderDied() }
 
+// failureClosed reports whether an operator has closed the job's incident, or the tick of its failed rerun. The rerun
+// of a long job causes no incident.
+func (f *Facts) failureClosed() bool {
+	last := health.LastRun(f.State)
+	closure, found := f.Health.Closures.Of(last.Tick)
+	closedSinceRun := found && !last.Started.After(closure.At)
+	return f.Health.Closed != nil || (closedSinceRun && health.LastRerunIncomplete(f.State))
+}
+
 // rerunUnfinished reports whether a forced rerun is running, or waits for an operator to resume it.
 func (f *Facts) rerunUnfinished() bool { return f.State.Rerun != nil && !f.State.Rerun.Done }
 

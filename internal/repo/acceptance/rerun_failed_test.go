@@ -101,14 +101,24 @@ func TestRerunWithoutCheckpointStaysListedWithoutPaging(t *testing.T) {
 }
 
 func TestCloseDismissesRerunWithoutCheckpoint(t *testing.T) {
-	for name, failure := range map[string]error{"failed": simulation.ErrDown, "killed": simulation.ErrKilled} {
+	for name, c := range map[string]struct {
+		spec    string
+		failure error
+	}{
+		"failed":           {"", simulation.ErrDown},
+		"killed":           {"", simulation.ErrKilled},
+		"long job, failed": {longSpec, simulation.ErrDown},
+		"long job, killed": {longSpec, simulation.ErrKilled},
+	} {
 		t.Run(name, func(t *testing.T) {
 			withPagedReport(t, func(r *pagedReport) {
-				r.failRerun("--tick 03:00", 0, failure)
+				r.function.Spec = c.spec
+				r.Deploy(r.function)
+				r.failRerun("--tick 03:00", 0, c.failure)
 				r.Pass(2 * time.Minute)
 
 				r.Want(exitOK, onlyCommand(r.Installation, r.Shell("why report"), "--close"))
-				r.Want(exitOK, "why report", "Nothing to do")
+				r.Want(exitOK, "why report", "Nothing to do: ana")
 				r.PassTicks(r.function, 1)
 				r.Want(exitOK, "why report", "Nothing to do.")
 			})
@@ -175,6 +185,8 @@ func TestRestartAsksBeforeDiscardingOtherTicksRerun(t *testing.T) {
 func TestClearCursorPrintsCommandForDiscardedRerun(t *testing.T) {
 	withPagedReport(t, func(r *pagedReport) {
 		r.failRerun("--tick 03:00", 2, simulation.ErrDown)
+		r.PassTicks(r.function, 1)
+		r.Want(exitCannotRun, "progress report --close --tick 03:00 --reason test", "has a checkpoint")
 
 		out := r.Want(exitOK, "progress report --clear-cursor --reason test --yes", "discard")
 		r.Want(exitOK, onlyCommand(r.Installation, out, "--force"))
