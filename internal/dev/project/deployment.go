@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -172,7 +173,8 @@ func (l *loader) packageJobs(p program) []program {
 	} else if found := findTemplates(); len(l.Schemas) == 0 && found != nil {
 		f.Notes = []string{"to use the function's schedules and variables, add --schema " + strings.Join(found, " or --schema ")}
 	} else if settings.Schedule == "" && settings.After == "" && l.Only == "" {
-		f.Notes = []string{`to run it on a schedule under "solotick up", add --env 'SOLOTICK_SPEC={"schedule": "rate(1 hour)"}'`}
+		up := shell.Line(append([]string{"solotick", "up"}, l.Packages...)...)
+		f.Notes = []string{`to run it on a schedule under "` + up + `", add --env 'SOLOTICK_SPEC={"schedule": "rate(1 hour)"}'`}
 	}
 	return l.wrapJobs(p, f)
 }

@@ -82,3 +82,16 @@ func TestWrapJobWithoutScheduleSuggestsSpec(t *testing.T) {
 		}
 	}
 }
+
+func TestScheduleHintKeepsSelectedPackage(t *testing.T) {
+	slow.SkipIfShort(t)
+	module(t, map[string]string{"report/main.go": mainSource("", `{"version": 1, "adopted": true}`)})
+
+	p, err := load(t, Options{Packages: []string{"./report"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if notes := strings.Join(p.Notes, "\n"); !strings.Contains(notes, "solotick up ./report") {
+		t.Errorf("the hint does not select the package:\n%s", notes)
+	}
+}
