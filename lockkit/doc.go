@@ -2,7 +2,7 @@
 // customer, calls change to read the customer's data and compute a new item, and writes that item:
 //
 //	func update(ctx context.Context, locks *lockkit.LockTable, customer string, change func() (*types.Put, error)) error {
-//		waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+//		waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // one lease, plus earlier callers' work
 //		defer stopWaiting()
 //		lease, err := locks.Acquire(waiting, "customer/"+customer, 10*time.Second)
 //		if err != nil {

@@ -13,7 +13,7 @@ import (
 // sweep calls work, which must do its reads and writes under the lease. The work must be safe to
 // repeat, because sweep gets the lock if another sweep ends during the wait.
 func sweep(ctx context.Context, locks *lockkit.LockTable, work func(context.Context, *lockkit.Lease) error) error {
-	waiting, stopWaiting := context.WithTimeout(ctx, 35*time.Second) // a little over one lease
+	waiting, stopWaiting := context.WithTimeout(ctx, 35*time.Second) // one lease, plus earlier callers' work
 	defer stopWaiting()
 	lease, err := locks.Acquire(waiting, "sweeper", 30*time.Second, lockkit.GiveUpWhenAlive())
 	if errors.Is(err, lockkit.ErrHeld) {

@@ -40,7 +40,7 @@ func Example() {
 		panic(err)
 	}
 
-	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // one lease, plus earlier callers' work
 	defer stopWaiting()
 	lease, err := locks.Acquire(waiting, "customer/ada", 10*time.Second)
 	if err != nil {

@@ -50,7 +50,7 @@ type request struct {
 // credit adds an amount to a customer's balance, and returns the new balance. A lock does not
 // deduplicate requests, so a retried request is credited twice.
 func (a accounts) credit(ctx context.Context, req request) (int, error) {
-	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // a little over one lease
+	waiting, stopWaiting := context.WithTimeout(ctx, 15*time.Second) // one lease, plus earlier callers' work
 	defer stopWaiting()
 	lease, err := a.locks.Acquire(waiting, "customer/"+req.Customer, 10*time.Second)
 	if err != nil {
