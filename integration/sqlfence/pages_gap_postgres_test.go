@@ -25,6 +25,6 @@ func TestPostgresSQLPagesResumesGapAfterRowsAreReused(t *testing.T) {
 	testGapAfterRowsAreReused(t, withPostgresCounter)
 }
 
-func TestPostgresSQLPagesRepeatedRestartWritesClearedPages(t *testing.T) {
-	testRepeatedRestart(t, withPostgresCounter)
+func TestPostgresSQLPagesRerunWritesPagesThatFailedRestartCleared(t *testing.T) {
+	testFailedRestart(t, withPostgresCounter)
 }
