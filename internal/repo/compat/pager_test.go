@@ -16,7 +16,9 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/ops/dispatch"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	oldobserver "github.com/solotick/solotick/released/internal/deployed/observer"
@@ -176,7 +178,7 @@ func (c story) play(s *simulation.Installation, upgrade bool, handover int) {
 
 func TestObserversContinueEachOthersIncidents(t *testing.T) {
 	for _, release := range toBuild(releasesFrom("36a2b87e")) {
-		source := mixedObservers + mixedOutages + `const release = "` + release + `"`
+		source := mixedObservers + mixedOutages + mixedReruns + `const release = "` + release + `"`
 		t.Run(release, func(t *testing.T) { testWithRelease(t, release, source) })
 	}
 }

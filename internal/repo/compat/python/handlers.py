@@ -88,3 +88,9 @@ def totals(event):
     open(f"{results}{run.partition}", "a").close()
     if run.items(lambda after: ([key for key in "1234" if key > after], False), str, handle) and event["do"] == f"after {run.partition}":
         raise ConnectionError(f"step after {run.partition} timed out")
+
+
+def clears_its_output(event):
+    if not solotick.current().cursor:
+        open(os.environ["EFFECTS"], "w").close()
+    pages(event)
