@@ -42,12 +42,15 @@ func (t *target) closeWork(ctx context.Context, client *operator.Client, j catal
 	if j.CatchesUp() {
 		last = newestTickIn(state, first, last)
 	}
+
+	selected := health.Closure{First: first, Last: last, At: client.Now()}
+	hasCheckpoint := health.Resumable(state.Rerun) && selected.Includes(state.Rerun.Tick)
 	done, err := change.Close(ctx, client, edit, first, last)
 	switch {
 	case errors.Is(err, health.ErrUseSkip):
 		skip := t.commandLine("progress", name, "--skip", "--tick", last.UTC().Format(time.RFC3339Nano), "--reason", f.reason)
 		err = fmt.Errorf("%w. To skip all work up to that tick, run `%s`", err, skip)
-	case errors.Is(err, health.ErrNothingToClose) && operator.SelectsRerun(state, last):
+	case errors.Is(err, health.ErrNothingToClose) && hasCheckpoint:
 		err = fmt.Errorf("cannot close the forced rerun of %s, because it has a checkpoint: to finish it, see `%s`", name, t.commandLine("why", name))
 	case errors.Is(err, health.ErrNothingToClose):
 		err = fmt.Errorf("%w, or only for a longer period, which you must close as a whole: see `%s`", err, t.commandLine("why", name))
