@@ -58,6 +58,16 @@ func (a audit) exemptCoveredTicks(before snapshot, selected hours) {
 	}
 }
 
+// exemptItemsOfOtherTicks accepts that a retry of skipped items repeats a row that another tick's run has
+// written. The snapshots surround that retry. See "Unfinished work" in docs/limits.md.
+func (a audit) exemptItemsOfOtherTicks(before, after snapshot) {
+	for r, tick := range before.writtenBy {
+		if after.writtenBy[r] != tick {
+			a.maxWrites[r] = max(a.maxWrites[r], 1) + 1
+		}
+	}
+}
+
 // worstProblem checks the rows of the ticks.
 func (a audit) worstProblem(data snapshot, ticks hours) problem {
 	for _, check := range []struct {

@@ -102,6 +102,15 @@ func (j *reportJob) tick(hour int) time.Time {
 	return dueTime(hour).Add(j.sim.RuleSecond)
 }
 
+// tickInHistory returns the tick that an operator finds for an hour. If the observer has started a rule's
+// undelivered tick, that is the due time.
+func (j *reportJob) tickInHistory(hour int) time.Time {
+	if _, completed := j.store.snapshot().publications[dueTime(hour).Unix()]; completed {
+		return dueTime(hour)
+	}
+	return j.tick(hour)
+}
+
 func (j *reportJob) setFault(f fault) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -247,6 +256,15 @@ func (c call) write(ctx context.Context, rows ...row) error {
 	return nil
 }
 
+// awaitOlderTickEvent lets a plain function publish the completion of an older tick, which it does concurrently
+// with this call. Without that event, the older tick stays listed: see "Unfinished work" in docs/limits.md.
+func (c call) awaitOlderTickEvent(ctx context.Context) {
+	isOlder := func(interval hours) bool { return interval.last < hourOf(c.run.Tick) }
+	if !c.job.catchesUp() && slices.ContainsFunc(c.job.recentCalls(), isOlder) {
+		wait.For(ctx, time.Millisecond)
+	}
+}
+
 // injectFault applies the call's fault if it belongs to this place.
 func (c call) injectFault(ctx context.Context, here place) error {
 	if c.fault.place != here {
@@ -257,6 +275,7 @@ func (c call) injectFault(ctx context.Context, here place) error {
 	case skipsItem:
 		return singleton.Skip(simulation.ErrDown)
 	case isKilled:
+		c.awaitOlderTickEvent(ctx)
 		if c.job.stack {
 			simulation.ProcessOf(ctx).Kill()
 		}

@@ -29,7 +29,7 @@ type operator struct {
 // runOwnCommand runs one of ownCommands, for the tick of an hour.
 func (o *operator) runOwnCommand(action string, hour int) {
 	line := strings.NewReplacer(
-		"TICK", o.job.tick(hour).Format(time.RFC3339),
+		"TICK", o.job.tickInHistory(hour).Format(time.RFC3339),
 		"DUE", dueTime(hour).Format(time.RFC3339),
 		"START", shell.Line(o.job.startCursor()),
 	).Replace(ownCommands[action])
@@ -85,7 +85,7 @@ func (o *operator) editProgress(line string) {
 func (o *operator) run(command instruction) simulation.Output {
 	before := o.job.store.snapshot()
 	earlierCalls := len(o.job.recentCalls())
-	out := o.sim.Shell(command.line)
+	out := o.shell(command.line)
 	if command.mayRepeat {
 		for _, interval := range o.job.recentCalls()[earlierCalls:] {
 			o.audit.allowRepeat(before, interval)
@@ -93,12 +93,22 @@ func (o *operator) run(command instruction) simulation.Output {
 	}
 
 	if o.says(out.Stderr, finishFirst) {
-		o.lastRunOutput = o.sim.Shell(printedCommand.FindString(out.Stderr)).String()
+		o.lastRunOutput = o.shell(printedCommand.FindString(out.Stderr)).String()
 	} else if strings.Contains(command.line, "run ") {
 		o.lastRunOutput = out.String()
 	}
 	if o.says(out.Stdout, resumeJobFirst) {
 		o.sim.Shell("resume report")
+	}
+	return out
+}
+
+// shell runs a command, which may be a retry of skipped items.
+func (o *operator) shell(line string) simulation.Output {
+	before := o.job.store.snapshot()
+	out := o.sim.Shell(line)
+	if strings.Contains(line, "--skipped") {
+		o.audit.exemptItemsOfOtherTicks(before, o.job.store.snapshot())
 	}
 	return out
 }
@@ -117,6 +127,9 @@ func (o *operator) followAdvice() bool {
 		found = o.followAlerts()
 	case fromLastRun:
 		text := o.lastRunOutput
+		if o.says(text, upstreamFirst) {
+			o.followFirst(o.sim.Shell("why import").Stdout)
+		}
 		o.lastRunOutput = ""
 		found = o.followFirst(text)
 	}

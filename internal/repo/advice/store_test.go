@@ -54,7 +54,8 @@ type stagingArea struct {
 
 // A snapshot is the content of a store at one time.
 type snapshot struct {
-	writes       map[row]int // how often the handler has written each row
+	writes       map[row]int   // how often the handler has written each row
+	writtenBy    map[row]int64 // the tick of each row's latest write
 	table        map[row]bool
 	publications map[int64]publication // by tick
 }
@@ -67,7 +68,12 @@ type publication struct {
 func newStore() *store {
 	return &store{
 		staged: map[stagingArea][]row{},
-		data:   snapshot{writes: map[row]int{}, table: map[row]bool{}, publications: map[int64]publication{}},
+		data: snapshot{
+			writes:       map[row]int{},
+			writtenBy:    map[row]int64{},
+			table:        map[row]bool{},
+			publications: map[int64]publication{},
+		},
 	}
 }
 
@@ -89,6 +95,7 @@ func (s *store) write(area stagingArea, rows []row) {
 	for _, r := range rows {
 		s.data.table[r] = true
 		s.data.writes[r]++
+		s.data.writtenBy[r] = area.tick
 	}
 }
 
@@ -109,7 +116,7 @@ func (s *store) publish(tick time.Time, interval hours) {
 func (s *store) snapshot() snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return snapshot{maps.Clone(s.data.writes), maps.Clone(s.data.table), maps.Clone(s.data.publications)}
+	return snapshot{maps.Clone(s.data.writes), maps.Clone(s.data.writtenBy), maps.Clone(s.data.table), maps.Clone(s.data.publications)}
 }
 
 func (s snapshot) isPublished(r row) bool {

@@ -19,6 +19,7 @@ const (
 	offersResume                  // the prompt needs "resume" or "restart"
 	finishFirst                   // the next command must precede this command
 	resumeJobFirst                // the job is paused
+	upstreamFirst                 // the upstream job must complete the tick
 	leavesGap                     // the edit has abandoned ticks
 	isOptional                    // the preceding command is not for this handler
 )
@@ -41,6 +42,8 @@ var phrases = map[string]meaning{
 	"Resume the job first": resumeJobFirst,
 	"now has a gap":        leavesGap,
 	"` only if":            isOptional,
+
+	"import has not completed": upstreamFirst,
 }
 
 // A reader interprets solotick's output, and records the phrases that it recognizes.
