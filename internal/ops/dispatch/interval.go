@@ -121,13 +121,16 @@ func (b *Backfill) startOfLoss(ctx context.Context, tick time.Time, ignoredError
 	if b.client.History == nil {
 		return start
 	}
-	entries, _ := b.client.History.List(ctx, b.Job.Spec.Name, history.Query{From: tick, To: tick}) // the result names any item that stays skipped
+
+	runs := b.completionsOf(ctx, tick, history.Query{From: tick, To: tick})
+	if !slices.ContainsFunc(runs, func(r events.RunEnded) bool { return !r.Forced }) {
+		// An older tick's event can resume this tick. The history then has that run under the older tick.
+		older := history.Query{To: tick.Add(-time.Millisecond), Limit: 100}
+		runs = append(runs, b.completionsOf(ctx, tick, older)...)
+	}
+
 	var latest events.RunEnded
-	for _, e := range entries {
-		r, is := e.Detail.(events.RunEnded)
-		if !is || r.Outcome != string(singleton.Completed) || !cmp.Or(r.RunsTick, tick).Equal(tick) {
-			continue
-		}
+	for _, r := range runs {
 		if r.Token > latest.Token {
 			latest = r
 		}
@@ -141,6 +144,18 @@ func (b *Backfill) startOfLoss(ctx context.Context, tick time.Time, ignoredError
 		return time.Time{}
 	}
 	return start
+}
+
+// completionsOf returns the runs in a part of the history that have completed a tick.
+func (b *Backfill) completionsOf(ctx context.Context, tick time.Time, q history.Query) (runs []events.RunEnded) {
+	entries, _ := b.client.History.List(ctx, b.Job.Spec.Name, q) // the rerun's result names any item that stays skipped
+	for _, e := range entries {
+		r, is := e.Detail.(events.RunEnded)
+		if is && r.Outcome == string(singleton.Completed) && cmp.Or(r.RunsTick, r.Tick).Equal(tick) {
+			runs = append(runs, r)
+		}
+	}
+	return runs
 }
 
 // StartAt prepares a job that has never completed a tick for a range that begins with the given
