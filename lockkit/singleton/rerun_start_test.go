@@ -21,10 +21,10 @@ func failsAtOnce(context.Context, *singleton.Run) error { return err503 }
 // rerun as the handler finds it.
 func (y *story) failEarly(tick events.Tick) {
 	before := len(y.Requests())
-	y.once(shortJob, tick, func(context.Context, *singleton.Run) error {
+	y.once(shortJob, tick, calling(func() error {
 		y.noteRerun()
 		return err503
-	})
+	}))
 
 	writes := 0
 	for _, r := range y.Requests()[before:] {

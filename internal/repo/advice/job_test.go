@@ -281,7 +281,7 @@ func (c call) injectFault(ctx context.Context, here place) error {
 		}
 		return simulation.ErrKilled
 	case isStopped:
-		c.job.sim.Go(func() { c.job.sim.Shell("stop report --yes") })
+		c.job.sim.Go(func() { c.job.sim.Shell("stop report --yes") }) //nolint:contextcheck // the command outlives the handler
 		<-ctx.Done()
 		return context.Cause(ctx)
 	default:
