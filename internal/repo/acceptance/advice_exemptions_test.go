@@ -1,6 +1,6 @@
 package acceptance
 
-// This file has the exemptions of TestAdviceProperties. docs/guarantees.md or docs/limits.md states each of them.
+// This file has the exemptions of TestAdviceProperties. The manual states each of them.
 
 import (
 	"slices"
@@ -20,7 +20,13 @@ func (o *onCall) mayStayMissing(d simulation.Due) bool {
 	wasOff := d.Off && !o.plan.catchesUp()
 	skipExpired := o.dueDuring(d.At, "bad item") && age > simulation.Day
 	errorExpired := o.dueDuring(d.At, "ignore") && age > 7*simulation.Day
-	return wasOff || skipExpired || errorExpired || o.mayHaveExpired(d) || o.mayBeUnseen(d)
+	return wasOff || skipExpired || errorExpired || o.mayHaveExpired(d) || o.mayBeUnseen(d) || o.mayBeForgotten(d)
+}
+
+// mayBeForgotten is the exemption for the gaps and skipped items that a reset has removed from the lock item.
+// See docs/repairs.md#reset-a-lock.
+func (o *onCall) mayBeForgotten(d simulation.Due) bool {
+	return slices.ContainsFunc(o.forgotten, d.At.Equal)
 }
 
 // mayHaveExpired is the exemption for a missed tick that a completion passed at least 30 days ago.

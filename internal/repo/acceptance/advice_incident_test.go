@@ -86,6 +86,7 @@ type incident struct {
 	unseen  []faultPeriod // due times that no check saw overdue before a completion whose event was lost
 	// restarted has the half-done ticks that lost their cursor. The manual warns that they start over.
 	restarted []simulation.Due
+	forgotten []time.Time // see [onCall.mayBeForgotten]
 }
 
 // unlocked lists the causes and procedures during which the function runs without the lock.

@@ -5,6 +5,7 @@ package acceptance
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
@@ -28,6 +29,19 @@ func (i *incident) noteRestarts() {
 	}
 }
 
+// noteForgotten records the ticks whose skipped items or work left are on a lock item that is about to be reset.
+func (i *incident) noteForgotten() {
+	lock, err := i.client.Look(i.Context(), i.lock)
+	i.Must(err)
+
+	for _, item := range lock.Skipped {
+		i.forgotten = append(i.forgotten, item.Tick.Truncate(time.Minute))
+	}
+	for _, left := range lock.Undone {
+		i.forgotten = append(i.forgotten, left.Tick.Truncate(time.Minute))
+	}
+}
+
 // repairLock follows docs/repairs.md#repair-a-lock. A plain function must survive even a deletion.
 func (i *incident) repairLock() {
 	if !i.plan.catchesUp() {
@@ -36,7 +50,16 @@ func (i *incident) repairLock() {
 	}
 
 	i.noteRestarts()
+	i.noteForgotten()
 	i.Must(i.DB.Put("solotick", resetItem(lockItem(i.Installation, i.lock), i.lastCompleted())))
+}
+
+// loggedTick returns the tick of a due time with its seconds, as the manual requires for LAST.
+func (i *incident) loggedTick(d simulation.Due) string {
+	if i.plan.Scheduler {
+		return d.String()
+	}
+	return d.At.Add(i.RuleSecond).Format(time.RFC3339)
 }
 
 // endBypass follows docs/moves.md#end-a-bypass.
@@ -51,7 +74,7 @@ func (i *incident) endBypass() {
 		return
 	}
 
-	first, last := dues[0], dues[len(dues)-1]
+	first, last := dues[0], i.loggedTick(dues[len(dues)-1])
 	i.Want(exitOK, "--table solotick pause --reason move "+i.lock)
 	i.Deploy(i.job)
 	if lockItem(i.Installation, i.lock)["owner"] != nil {

@@ -26,7 +26,7 @@ import (
 //     passes and every incident is resolved.
 //   - The pager reports a job that has stopped, and no failure that Lambda repairs; see [pagerWatch].
 //
-// The methods whose names start with "may" have the exemptions, which docs/guarantees.md and docs/limits.md state.
+// The methods whose names start with "may" have the exemptions, which the manual states.
 //
 // The test has these limits, which example tests cover:
 //

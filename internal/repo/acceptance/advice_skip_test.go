@@ -96,5 +96,6 @@ func TestOutdatedRetryIsRejectedAfterTickRestarts(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		o := &onCall{incident: newIncident(s, plan), warned: map[time.Time]bool{}}
 		o.play()
+		wantDoneOnce(s, o.job)
 	})
 }
