@@ -59,3 +59,29 @@ func TestManualTickIsNotLateDelivery(t *testing.T) {
 		}
 	}
 }
+
+// Tick 01:00 fails, 01:05 completes, and 01:10 completes after it was recorded as missed. The event of 01:05 arrives
+// last, when the schedule has become hourly. Tick 01:10 must not count as a rerun of 01:00.
+func TestLateCompletionDoesNotHideEarlierFailure(t *testing.T) {
+	const everyFiveMinutes = "cron(0/5 * * * ? *)"
+	at := func(minute int) time.Time { return clockAt(1).Add(time.Duration(minute) * time.Minute) }
+	completion := func(since, tick int) LedgerEvent {
+		e, _ := LedgerEventOf(events.RunEnded{Header: events.Header{Tick: at(tick)}, Since: at(since), TickSource: events.KindSchedule, Marked: true})
+		return e
+	}
+
+	watched := history.Watched{Rhythm: everyFiveMinutes, Tracked: clockAt(0)}
+	late := storedRange{First: at(10).UnixMilli(), Last: at(10).UnixMilli(), Cause: CauseFailed, Schedule: everyFiveMinutes}
+	stored := EncodedLedger{Record: marshal(ledger{Ranges: []storedRange{late}})}
+	stored = completion(10, 15).Apply(stored, watched, Records{}, at(22))
+	stored = completion(5, 10).Apply(stored, watched, Records{}, at(22))
+
+	watched = history.Watched{Rhythm: cronEveryHour, Tracked: at(30), Changed: at(30)}
+	failure := events.RunStarted{Header: events.Header{Tick: at(0)}, TickSource: events.KindSchedule}
+	stored = completion(-5, 5).Apply(stored, watched, Records{History: []history.Entry{{Detail: failure}}}, at(31))
+
+	missed := readLedger(stored, watched, false, at(31)).ticks.unpack()
+	if len(missed) != 1 || !missed[0].due.Equal(at(0)) {
+		t.Errorf("missed ticks = %+v, want only 01:00", missed)
+	}
+}

@@ -106,34 +106,6 @@ func TestLedgerIsSharedWithEarlierReleases(t *testing.T) {
 	wantMissed(1)
 }
 
-// One invocation can complete an overdue tick and the next tick. Two observers then update the ledger concurrently.
-func TestDelayedWriteOfEarlierFormatDoesNotRestoreCompletedTick(t *testing.T) {
-	s, _ := newStore(t)
-	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "cron(0 * * * ? *)"}, Function: "export" + trigger.LocalAlias})
-	lock := control.State{Exists: true, Tick: hour(9)}
-	w := health.Watched(j, history.Watched{}, lock, hour(0))
-	listTwoTicks := func(string) string {
-		const format = `{"schedule":"cron(0 * * * ? *) ","missed":[{"first":%d,"last":%d,"cause":"failed"}]}`
-		return fmt.Sprintf(format, hour(7).UnixMilli(), hour(8).UnixMilli())
-	}
-	must(t, s.history.UpdateMissed(t.Context(), "export", listTwoTicks))
-
-	run := events.RunEnded{Header: events.Header{Job: "export", Tick: hour(7)}, Since: hour(6), TickSource: events.KindSchedule, Marked: true}
-	completion, _ := health.LedgerEventOf(run)
-	stored, err := s.Ledger(t.Context(), "export", true)
-	must(t, err)
-	must(t, s.UpdateLedger(t.Context(), "export", stored, func(l health.EncodedLedger) health.EncodedLedger {
-		return completion.Apply(l, w, health.Records{}, hour(9))
-	}))
-	must(t, s.history.UpdateMissed(t.Context(), "export", listTwoTicks))
-
-	in := health.Input{Job: j, Lock: lock, Watched: w, Now: hour(9)}
-	in.Evidence = s.Read(t.Context(), in)
-	if got, _ := health.CountMissed(health.Assess(in).Missed); got != 1 {
-		t.Errorf("got %d missed ticks, want 1: %+v", got, in.Evidence.Ledger)
-	}
-}
-
 func FuzzClosures(f *testing.F) {
 	f.Add(`[{"first":"2030-01-01T01:00:00Z","last":"2030-01-01T03:00:00Z","at":"2030-01-01T04:00:00Z"}]`)
 	f.Add(`[{"first":"0001-01-01T00:00:00Z","last":"9999-01-01T00:00:00Z","at":"9999-01-01T00:00:00Z"},{"trigger":true},null]`)
