@@ -55,6 +55,7 @@ type missedTrial struct {
 	second  time.Duration // the second of the minute at which the trigger usually fires
 	dues    []time.Time   // of the current schedule
 	earlier []time.Time   // of earlier schedules, or before the first delivery
+	slipped []time.Time   // the due times whose triggers fired in the next minute
 	jobs    []*trialJob
 	noticed time.Time // the last alert that reported only missed ticks
 }
@@ -147,6 +148,10 @@ func (r *missedTrial) deliver(due time.Time) {
 	if r.period == minute && !r.loses {
 		late = min(late, 59*second)
 	}
+	if late >= minute {
+		r.slipped = append(r.slipped, due)
+	}
+
 	time.Sleep(time.Until(due.Add(late)))
 	if r.rng.IntN(10) == 0 {
 		defer r.DB.Inject(dynamotest.Fault{Kind: dynamotest.FaultError, Code: "ResourceNotFoundException", Count: -1})()
@@ -226,11 +231,24 @@ func (r *missedTrial) checkStatus() (missed int) {
 	return missed
 }
 
+// lists reports whether a range includes a due time. After a schedule edit, the observer may know only the minute
+// in which an earlier tick was delivered. That minute stands for the due time, unless it was itself due.
+func (r *missedTrial) lists(m health.MissedTicks, due time.Time) bool {
+	if m.Includes(due.Add(r.second)) {
+		return true
+	}
+
+	nextMinute := due.Add(minute)
+	slippedBeforeEdit := slices.ContainsFunc(r.slipped, due.Equal) && slices.ContainsFunc(r.earlier, due.Equal)
+	alsoDue := slices.ContainsFunc(slices.Concat(r.earlier, r.dues), nextMinute.Equal)
+	return slippedBeforeEdit && !alsoDue && m.First.Equal(nextMinute)
+}
+
 // checkDueTimes returns how many due times the status reports as missed.
 func (r *missedTrial) checkDueTimes(j *trialJob, status status.Status) (matched int) {
 	for _, due := range slices.Concat(r.earlier, r.dues) {
 		tick := due.Add(r.second)
-		missed := slices.ContainsFunc(status.Missed, func(m health.MissedTicks) bool { return m.Includes(tick) })
+		missed := slices.ContainsFunc(status.Missed, func(m health.MissedTicks) bool { return r.lists(m, due) })
 		rerunInFlight := slices.ContainsFunc(r.Held, func(event []byte) bool {
 			e, err := events.DecodeOutbound(event)
 			return err == nil && e.Detail.About().Tick.Equal(tick)

@@ -30,7 +30,7 @@ func (a sentAlert) names(what trouble) bool {
 		databaseDown:     errDown.Error(),
 		runsCrash:        `crashed`,
 		runsHang:         `timed out|out.of.time`,
-		cursorEndless:    `pauses|period has ended|out.of.time`,
+		cursorEndless:    `pauses|period has ended|period allows no further attempt|out.of.time`,
 		initCrashes:      `\binit|cannot start`,
 		scheduleDisabled: `disabled`,
 		scheduleDeleted:  `removed|deleted|not exist`,
