@@ -51,7 +51,7 @@ func withRerunSteps(f *Facts, steps []Step) []Step {
 	return beforeOtherReruns(f, steps, resume)
 }
 
-// beforeOtherReruns moves the first step with a command before the listed reruns. A job stores only one rerun, so
+// beforeOtherReruns moves the step of the resume command before the listed reruns. A job stores only one rerun, so
 // those would discard the rerun that the command continues.
 func beforeOtherReruns(f *Facts, steps []Step, resume Command) []Step {
 	from := slices.IndexFunc(steps, func(step Step) bool { return step.Command.line == resume.line })
