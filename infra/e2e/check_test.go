@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
 	"net/url"
 	"os"
 	"os/exec"
@@ -92,6 +94,53 @@ func (c *checker) check() (r check.Report, code int) {
 		c.Logf("%-9s %-12s %-14s %s", f.Result, f.Check, f.Job, f.Text())
 	}
 	return r, cmd.ProcessState.ExitCode()
+}
+
+// killWhen starts a check, and kills it as soon as a condition holds. It forwards the check's requests one at a time,
+// so that the check cannot delete a resource between the condition and the kill.
+func (c *checker) killWhen(condition func() bool) {
+	c.Helper()
+	endpoint, err := url.Parse(os.Getenv("AWS_ENDPOINT_URL"))
+	if err != nil {
+		c.Fatal(err)
+	}
+
+	turn := make(chan struct{})
+	forwarded := make(chan struct{})
+	exited := make(chan struct{})
+	proxy := httputil.NewSingleHostReverseProxy(endpoint)
+	gate := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-turn:
+			defer func() { forwarded <- struct{}{} }()
+			proxy.ServeHTTP(w, r)
+		case <-exited:
+		}
+	}))
+	defer gate.Close()
+
+	cmd := c.command()
+	cmd.Env = append(cmd.Environ(), "AWS_ENDPOINT_URL="+gate.URL, "DYNAMODB_ENDPOINT="+gate.URL)
+	if err := cmd.Start(); err != nil {
+		c.Fatal(err)
+	}
+	go func() {
+		_ = cmd.Wait() // a killed process always returns an error
+		close(exited)
+	}()
+	defer func() {
+		_ = cmd.Process.Kill() // it fails only if the check has exited
+		<-exited
+	}()
+
+	for !condition() {
+		select {
+		case turn <- struct{}{}:
+			<-forwarded
+		case <-exited:
+			c.Fatal("the check exited before the condition held")
+		}
+	}
 }
 
 // items returns the jobs' items in the lock table, by partition key. It also lists any temporary
@@ -302,20 +351,11 @@ func TestCheckCleansUpAfterKilledRun(t *testing.T) {
 	d := deployed
 	d.completeTicks(t)
 	c := newChecker(t)
-	killed := c.command()
-	if err := killed.Start(); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, func() string {
-		if _, left := d.items(t); len(left) < 3 {
-			return "the check has created fewer than 3 temporary resources"
-		}
-		return ""
+	c.killWhen(func() bool {
+		_, left := d.items(t)
+		return len(left) >= 3
 	})
-	if err := killed.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = killed.Wait() // a killed process always returns an error
+
 	_, left := d.items(t)
 	t.Logf("a check that was killed left %v", left)
 	if report, code := c.check(); code != 0 || len(left) < 3 {
