@@ -23,6 +23,7 @@ func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j ca
 	if f.force {
 		listed := dispatch.ListedFor(ctx, client, j, ticks)
 		what, cautions = forcedPrompt(j, listed, ticks, f)
+		cautions = append(cautions, t.overlappingWork(j, listed)...)
 		cautions = append(cautions, t.earlierRerun(ctx, client, j, ticks, f)...)
 	}
 	readsTime := f.from != "" && !j.CatchesUp()
@@ -104,6 +105,19 @@ func listedCautions(listed dispatch.Listed, zone *time.Location) (cautions []str
 		cautions = append(cautions, fmt.Sprintf("the tick of %s was %s", show.Moment(listed.Closed, zone), change.DescribeClosure(listed.Closure, zone)))
 	}
 	return cautions
+}
+
+// overlappingWork returns a caution if another tick has work left in the time that the rerun covers.
+func (t *target) overlappingWork(j catalog.Job, listed dispatch.Listed) []string {
+	e, found := listed.Overlapping()
+	if !found {
+		return nil
+	}
+
+	args := append([]string{"run", j.Spec.Name}, e.Remedy.Flags()...)
+	text := fmt.Sprintf("the tick of %s keeps its position, so finishing that tick later can repeat this rerun's work. To finish it first, run `%s`",
+		show.Moment(e.Last, operator.Zone(j)), t.commandLine(args...))
+	return []string{text}
 }
 
 // earlierRerun returns a caution if another command has already rerun one of the ticks.

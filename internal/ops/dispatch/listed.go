@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // Listed is what a job's list of unfinished work says about some ticks.
@@ -23,6 +24,7 @@ type Listed struct {
 
 	job   catalog.Job
 	ticks []time.Time
+	rerun *control.Rerun // the job's stored rerun, or nil
 }
 
 // ListedFor looks up ascending ticks in the job's list of unfinished work. It finds nothing if
@@ -36,7 +38,10 @@ func ListedFor(ctx context.Context, c *operator.Client, j catalog.Job, ticks []t
 		r = c.WithRunsOf(ctx, j, r, ticks[0])
 	}
 	closures, _ := c.Closures(ctx, j) // the report has none if nothing is listed
-	return ListedIn(j, r.WithUnprovenTicks().Unfinished(), closures, ticks)
+
+	l := ListedIn(j, r.WithUnprovenTicks().Unfinished(), closures, ticks)
+	l.rerun = r.Lock.Rerun
+	return l
 }
 
 // ListedIn looks up ascending ticks in a job's list and closures.
@@ -65,11 +70,32 @@ func includesAny(j catalog.Job, e health.Entry, dues []time.Time) bool {
 
 // Resumes reports whether a forced run of one of the ticks does only the work that the tick has left.
 func (l Listed) Resumes() bool {
-	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool {
-		endsAtTick := slices.ContainsFunc(l.ticks, func(due time.Time) bool { return sameTick(l.job, due, e.Last) })
-		keptPosition := e.Kind == health.KindWorkLeft && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
-		return endsAtTick && keptPosition
-	})
+	return slices.ContainsFunc(l.Entries, func(e health.Entry) bool { return keptPosition(e) && l.selects(e.Last) })
+}
+
+// Overlapping returns the work left by another tick whose interval includes one of the ticks. A rerun does not move
+// that tick's position. It finds nothing once the rerun has started, because the entry's remedy would discard the rerun.
+func (l Listed) Overlapping() (_ health.Entry, found bool) {
+	if r := l.rerun; r != nil && !r.Done && l.selects(r.Tick) {
+		return health.Entry{}, false
+	}
+
+	for _, e := range l.Entries {
+		if keptPosition(e) && !l.selects(e.Last) {
+			return e, true
+		}
+	}
+	return health.Entry{}, false
+}
+
+// selects reports whether a stored tick is one of the ticks.
+func (l Listed) selects(stored time.Time) bool {
+	return slices.ContainsFunc(l.ticks, func(due time.Time) bool { return sameTick(l.job, due, stored) })
+}
+
+// keptPosition reports whether an entry's remedy does only the work that its tick has left.
+func keptPosition(e health.Entry) bool {
+	return e.Kind == health.KindWorkLeft && e.Remedy.Action == health.ForceTick && !e.Remedy.Repeats
 }
 
 // LacksPages reports whether a completed tick may lack pages of its main handler's loop. A retry of its

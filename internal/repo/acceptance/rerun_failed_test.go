@@ -100,6 +100,60 @@ func TestRerunWithoutCheckpointStaysListedWithoutPaging(t *testing.T) {
 	})
 }
 
+func TestStatusResumesStoppedPartitionsBeforeRerun(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(s *simulation.Installation) {
+		var failure error
+		work := func(context.Context, *singleton.Run) error { return failure }
+		f := s.Deploy(&simulation.Function{Name: "report", Spec: threePartitions, Schedule: simulation.Hourly, Work: work})
+		s.PassTicks(f, 2)
+
+		failure = simulation.ErrDown
+		s.Want(exitFailed, "run report --tick 03:00 --force --yes")
+		s.PassTicks(f, 1)
+		if out := s.Shell("status report"); strings.Contains(out.Stdout, "blocked") {
+			s.Errorf("status advises a resume while the observer retries the tick:\n%s", out)
+		}
+		s.Want(exitOK, "stop report --yes")
+		s.Settle()
+		failure = nil
+
+		out := s.Shell("status report")
+		s.Want(exitOK, onlyCommand(s, out, "resume"))
+		s.Want(exitOK, onlyCommand(s, out, "--force"))
+		s.Want(exitOK, "why report", "Nothing to do.")
+	})
+}
+
+func TestRerunWarnsOfOverlappingTickOnlyBeforeItStarts(t *testing.T) {
+	withPagedReport(t, func(r *pagedReport) {
+		r.Want(exitOK, "pause report --reason test")
+		r.PassTicks(r.function, 1)
+		r.Want(exitOK, "resume report")
+
+		// A manual tick covers 04:00, and completes with its last page left.
+		r.failHour = 4
+		r.failPage = 2
+		r.failure = simulation.ErrDown
+		r.Want(exitFailed, "run report --tick 04:01")
+		r.function.Work = func(context.Context, *singleton.Run) error { return nil }
+		r.Want(exitOK, "run report --tick 04:01", "work left")
+		r.function.Work = r.work
+
+		const rerun = "run report --tick 04:00 --force --yes"
+		const caution = "keeps its position"
+		if out := r.Want(exitFailed, rerun); !strings.Contains(out.Stderr, caution) {
+			r.Errorf("the new rerun has no warning:\n%s", out)
+		}
+
+		r.failure = nil
+		if out := r.Want(exitOK, rerun); strings.Contains(out.Stderr, caution) {
+			r.Errorf("the resumed rerun advises a command that would discard it:\n%s", out)
+		}
+		r.wantPages(4, "012")
+	})
+}
+
 func TestCloseDismissesRerunWithoutCheckpoint(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec    string
