@@ -18,11 +18,12 @@ func TestOnlyCronRuleProvesLateDelivery(t *testing.T) {
 		{"rerun", func(e *LedgerEvent, _ *timetable) { e.advances = false }, false},
 		{"manual tick", func(e *LedgerEvent, _ *timetable) { e.scheduled = false }, false},
 		{"due time between them", func(e *LedgerEvent, _ *timetable) { e.Tick = clockAt(2) }, false},
+		{"unseen edit of an hourly rule", func(_ *LedgerEvent, times *timetable) { *times = *timetableOf(cronEveryHour, true) }, false},
 		{"Scheduler", func(_ *LedgerEvent, times *timetable) { times.rule = false }, false},
 		{"rate", func(_ *LedgerEvent, times *timetable) { times.every = time.Hour }, false},
 	} {
-		times := timetableOf(cronEveryHour, true)
-		e := LedgerEvent{Since: clockAt(1).Add(70 * time.Second), Tick: clockAt(1).Add(2 * time.Minute), advances: true, scheduled: true}
+		times := timetableOf("cron(* * * * ? *)", true)
+		e := LedgerEvent{Since: clockAt(1).Add(70 * time.Second), Tick: clockAt(1).Add(110 * time.Second), advances: true, scheduled: true}
 		c.edit(&e, times)
 		if got := e.provesLate(times); got != c.want {
 			t.Errorf("%s: provesLate = %t, want %t", c.name, got, c.want)

@@ -1,0 +1,63 @@
+package health
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+)
+
+// This file matches the runs of a replaced schedule to their due times, which the current timetable cannot do.
+
+// coveredTick returns the delivered tick whose work a manual completion did before a schedule edit, or zero. A manual
+// run covers the newest due time, and only the recorded runs still show the due times of the replaced schedule.
+func (e LedgerEvent) coveredTick(watched history.Watched, entries []history.Entry) time.Time {
+	manual := e.run.TickSource == events.KindManual && e.run.Tick.Equal(e.Tick)
+	if !manual || !e.run.At.Before(watched.Changed) {
+		return time.Time{}
+	}
+
+	_, newest := newestScheduledTicks(entries, e.Tick)
+	if !e.passes(newest) {
+		return time.Time{}
+	}
+	return newest
+}
+
+// addExplained is like [ledger.add], for the result of [interval.explain] on the interval after since. A tick that is
+// recorded under a replaced schedule keeps that due time, so that it is not listed twice.
+//
+// For example, a run of 10:01:02 belongs to the recorded 10:00 of an hourly schedule, unless 10:00 has another run.
+func (l *ledger) addExplained(since time.Time, ticks tickList) {
+	for i, m := range ticks {
+		recorded, found := l.replacedDueNear(m)
+		if !found || !recorded.due.After(since) {
+			continue
+		}
+
+		hasOtherRun := ticks[:i].indexOfSameDue(recorded) >= 0 || ticks[i+1:].indexOfSameDue(recorded) >= 0
+		if !hasOtherRun {
+			ticks[i].due = recorded.due
+			ticks[i].times = recorded.times
+		}
+	}
+
+	l.add(ticks.pack())
+}
+
+// replacedDueNear returns the recorded due time of a replaced schedule that a new tick with a cause may repeat. If a
+// rule's tick slips into the next minute, two timetables can assign it to different minutes.
+func (l *ledger) replacedDueNear(m missedTick) (_ missedTick, found bool) {
+	if !m.hasCause() || l.ticks.candidates(m.due).indexOfSameDue(m) >= 0 {
+		return missedTick{}, false
+	}
+
+	recorded, found := l.ticks.coveredBy(m.due.Add(time.Minute))
+	if !found || recorded.times.fingerprint == l.Schedule {
+		return missedTick{}, false
+	}
+
+	// On a more frequent schedule, the neighboring minute can be another tick.
+	infrequent := recorded.times.covers(recorded.due.Add(lateRule), recorded.due)
+	return recorded, infrequent && m.due.Sub(recorded.due) < lateRule
+}

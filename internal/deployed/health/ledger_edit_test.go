@@ -1,0 +1,112 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+)
+
+func secondAt(minute, second int) time.Time {
+	return minuteAt(minute).Add(time.Duration(second) * time.Second)
+}
+
+func failedRuns(ticks ...time.Time) (entries []history.Entry) {
+	for _, tick := range ticks {
+		run := events.RunEnded{Header: events.Header{Tick: tick}, Outcome: "failed", TickSource: events.KindRule}
+		entries = append(entries, history.Entry{Detail: run})
+	}
+	return entries
+}
+
+func wantListed(t *testing.T, stored EncodedLedger, watched history.Watched, want ...time.Time) {
+	t.Helper()
+	got := readLedger(stored, watched, true, minuteAt(41)).ticks
+	if !slices.EqualFunc(got.unpack(), want, func(m missedTick, due time.Time) bool { return m.due.Equal(due) }) {
+		t.Errorf("missed ticks = %v, want %v", got.ranges(), want)
+	}
+}
+
+// The ticks of minutes 10 and 15 fail, and that of minute 17 completes. A check sees an edit in minute 25.
+func TestManualRunBeforeEditCoversOnlyNewestFailure(t *testing.T) {
+	both := []time.Time{minuteAt(10), minuteAt(15)}
+	for name, c := range map[string]struct {
+		source events.Kind
+		ran    int // the minute
+		reruns []int64
+		want   []time.Time
+	}{
+		"manual run":                {events.KindManual, 17, nil, both[:1]},
+		"manual run and a rerun":    {events.KindManual, 17, []int64{minuteAt(15).UnixMilli()}, both[:1]},
+		"manual run after the edit": {events.KindManual, 26, nil, both},
+		"scheduled run":             {events.KindRule, 17, nil, both},
+	} {
+		run := events.RunEnded{Header: events.Header{Tick: minuteAt(17), At: minuteAt(c.ran)}, Since: minuteAt(5), Marked: true, TickSource: c.source}
+		entries := append(failedRuns(both...), history.Entry{Detail: run})
+		stored := EncodedLedger{Record: marshal(ledger{Completed: c.reruns})}
+
+		t.Run(name+", replay", func(t *testing.T) {
+			report := Report{watched: editedToRate, at: minuteAt(30)}
+			wantListed(t, report.LedgerAfterReplay(stored, entries), editedToRate, c.want...)
+		})
+		t.Run(name+", late event", func(t *testing.T) {
+			e, _ := LedgerEventOf(run)
+			wantListed(t, e.Apply(stored, editedToRate, Records{History: entries}, minuteAt(30)), editedToRate, c.want...)
+		})
+	}
+}
+
+func TestEditListsSlippedTickOnce(t *testing.T) {
+	const (
+		cron        = "cron(0/10 * * * ? *) "
+		rate        = "rate(10 minutes) "
+		everyMinute = "cron(* * * * ? *) "
+	)
+	for name, c := range map[string]struct {
+		from, to      string
+		recorded      time.Time
+		failed, added []time.Time
+	}{
+		"late delivery":              {cron, rate, minuteAt(20), []time.Time{secondAt(21, 2)}, nil},
+		"rate recorded at that slip": {rate, everyMinute, secondAt(21, 2), []time.Time{secondAt(21, 2)}, nil},
+		"rate recorded a bit later":  {rate, everyMinute, minuteAt(21), []time.Time{secondAt(20, 58)}, nil},
+		"run in each minute":         {cron, rate, minuteAt(20), []time.Time{secondAt(20, 2), secondAt(21, 2)}, []time.Time{secondAt(21, 2)}},
+		"run two minutes later":      {cron, rate, minuteAt(20), []time.Time{secondAt(22, 2)}, []time.Time{secondAt(22, 2)}},
+		"earlier tick":               {everyMinute, rate, minuteAt(20), []time.Time{secondAt(19, 2)}, []time.Time{secondAt(19, 2)}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			before := ledger{ticks: tickList{{due: c.recorded, cause: CauseFailed, times: timetableOf(c.from, true)}}.pack()}
+			watched := editedToRate
+			watched.Rhythm = c.to
+			e, _ := LedgerEventOf(events.RunEnded{Header: events.Header{Tick: secondAt(25, 58)}, Since: secondAt(10, 58), Marked: true, TickSource: events.KindRule})
+
+			stored := e.Apply(before.encode(minuteAt(24)), watched, Records{History: failedRuns(c.failed...)}, minuteAt(30))
+
+			want := append([]time.Time{c.recorded}, c.added...)
+			slices.SortFunc(want, time.Time.Compare)
+			wantListed(t, stored, watched, want...)
+		})
+	}
+}
+
+// An hourly rule now fires every minute, but no check has seen that. Minute 0 fails, and the next two complete.
+func TestUnseenEditDoesNotCompleteFailedTick(t *testing.T) {
+	watched := history.Watched{Rhythm: cronEveryHour, Tracked: minuteAt(-120)}
+	entries := failedRuns(secondAt(0, 30))
+
+	var stored EncodedLedger
+	since := secondAt(-60, 30)
+	for _, tick := range []time.Time{secondAt(1, 30), secondAt(2, 30)} {
+		run := events.RunEnded{Header: events.Header{Tick: tick}, Since: since, Marked: true, TickSource: events.KindRule}
+		entries = append(entries, history.Entry{Detail: run})
+		e, _ := LedgerEventOf(run)
+		stored = e.Apply(stored, watched, Records{History: entries}, tick)
+		since = tick
+	}
+
+	watched = history.Watched{Rhythm: "cron(* * * * ? *)", Changed: minuteAt(3), Tracked: minuteAt(3)}
+	report := Report{watched: watched, at: minuteAt(3)}
+	wantListed(t, report.LedgerAfterReplay(stored, entries), watched, minuteAt(0))
+}
