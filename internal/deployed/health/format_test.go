@@ -24,7 +24,8 @@ func TestStoredFormatOfLedger(t *testing.T) {
 		"unproven": [{"first": 27, "last": 28}],
 		"untracked": {"first": 29, "last": 30},
 		"silent": {"first": 31, "last": 32},
-		"replaced": [{"first": 33, "last": 34}]
+		"replaced": [{"first": 33, "last": 34}],
+		"copy": true
 	}`)
 	stored.Values(t, map[string]string{"failed": CauseFailed, "paused": CausePaused, "skipped": CauseSkipped})
 }

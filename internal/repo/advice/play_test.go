@@ -2,7 +2,6 @@ package advice
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"testing"
 	"time"
@@ -43,7 +42,6 @@ func play(t *testing.T, s script) result {
 	simulation.Run(t, simulation.Options{CLI: o.runCLI, Manual: true, Stack: kind.stack}, func(sim *simulation.Installation) {
 		o.sim = sim
 		o.job = deploy(sim, kind)
-		serializeObserver(sim)
 		sim.Must(sim.Check())
 
 		r.problem = incident{sim, o.job, o}.play(s.steps)
@@ -52,20 +50,6 @@ func play(t *testing.T, s script) result {
 		r.transcript = sim.Transcript()
 	})
 	return r
-}
-
-// serializeObserver makes the observer handle one event at a time, so that a script's result does not depend on the
-// scheduler. If the events of an overdue tick and the next tick overlap, the overdue tick can stay listed as
-// missed: see "Unfinished work" in docs/limits.md.
-func serializeObserver(sim *simulation.Installation) {
-	turn := make(chan struct{}, 1) // virtual time would not advance while an event waits for a mutex
-	sim.OtherObserver = func(ctx context.Context, event []byte) error {
-		turn <- struct{}{}
-		defer func() { <-turn }()
-
-		_, err := sim.Observer.Serve(ctx, event)
-		return err
-	}
 }
 
 func (in incident) play(steps []step) problem {
