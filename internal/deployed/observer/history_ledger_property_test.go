@@ -24,8 +24,10 @@ import (
 // the plans also lose events or change the schedule. After each step, it checks the output of status:
 //
 //   - No completed tick is missed, unless the event of its rerun is lost or still on the bus. If a
-//     rule that is due every minute slips into the next minute, a real miss can be off by one.
-//   - Only due times of the current or an earlier schedule are missed, and the catch-up job has none.
+//     rule that is due every minute slips into the next minute, a real miss can be off by one. Until a
+//     check has seen an edit, the observer cannot know which due time a manual run covers.
+//   - Only due times of the current or an earlier schedule are missed, and the catch-up job has none. During a pause,
+//     a replaced schedule applies until a check has seen the edit.
 //   - With an unchanged schedule and no lost events, every due time after the first completion is
 //     completed, covered, within its grace period, missed or overdue.
 //   - Alerts that report only missed ticks are a day apart.
@@ -51,13 +53,15 @@ type missedTrial struct {
 	rng                      *rand.Rand
 	rate, loses, reschedules bool
 
-	period  time.Duration
-	second  time.Duration // the second of the minute at which the trigger usually fires
-	dues    []time.Time   // of the current schedule
-	earlier []time.Time   // of earlier schedules, or before the first delivery
-	slipped []time.Time   // the due times whose triggers fired in the next minute
-	jobs    []*trialJob
-	noticed time.Time // the last alert that reported only missed ticks
+	period   time.Duration
+	second   time.Duration // the second of the minute at which the trigger usually fires
+	dues     []time.Time   // of the current schedule
+	earlier  []time.Time   // of earlier schedules, or before the first delivery
+	slipped  []time.Time   // the due times whose triggers fired in the next minute
+	observed time.Duration // the period that the last check saw
+	assumed  []time.Time   // the due times that a replaced schedule would have had until a check saw the edit
+	jobs     []*trialJob
+	noticed  time.Time // the last alert that reported only missed ticks
 }
 
 // trialJob records what really happened to a job's due times.
@@ -65,7 +69,7 @@ type trialJob struct {
 	catalog.Job
 	first    time.Time          // the first due time that was completed
 	done     map[time.Time]bool // completed or covered
-	unproven map[time.Time]bool // completed by a rerun whose event was lost
+	unproven map[time.Time]bool // completed by a rerun whose event was lost, or manually during an unseen edit
 	// shifted has the due times that completed in the next minute, right after a due time that did not.
 	// No record shows which of the two is missing.
 	shifted map[time.Time]bool
@@ -78,6 +82,7 @@ func (r *missedTrial) run() {
 	r.second = pick(r.rng, 5*second, 30*second, 58*second)
 	r.setSchedule()
 	r.check()
+	r.observed = r.period
 	for _, name := range []string{"adopted", "native"} {
 		r.jobs = append(r.jobs, &trialJob{Job: r.job(name), done: map[time.Time]bool{}, unproven: map[time.Time]bool{}, shifted: map[time.Time]bool{}})
 	}
@@ -95,7 +100,11 @@ func (r *missedTrial) run() {
 		r.dues = append(r.dues, due)
 		r.deliver(due)
 		if r.reschedules && step%10 == 9 {
+			replaced := r.period
 			r.setSchedule()
+			for d := due.Add(replaced); d.Before(nextCheck.Add(r.period)); d = d.Add(replaced) {
+				r.assumed = append(r.assumed, d)
+			}
 		}
 		next := due.Add(r.period)
 		if !r.rate {
@@ -110,6 +119,7 @@ func (r *missedTrial) run() {
 		if !time.Now().Before(nextCheck) {
 			nextCheck = time.Now().Add(10 * minute)
 			r.checkAlerts()
+			r.observed = r.period
 		}
 		missed = max(missed, r.checkStatus())
 		due = next
@@ -164,7 +174,7 @@ func (r *missedTrial) deliver(due time.Time) {
 	}
 	for _, j := range r.jobs {
 		if r.rng.IntN(8) > 0 && r.invoke(j.Job, events.Tick{Time: due.Add(late)}, pick(r.rng, nil, nil, nil, errExport)) == singleton.Completed {
-			j.shifted[due] = r.period == minute && late >= minute && !j.done[due.Add(-minute)]
+			j.shifted[due] = min(r.period, r.observed) == minute && late >= minute && !j.done[due.Add(-minute)]
 			r.completed(j, due)
 		}
 	}
@@ -192,7 +202,11 @@ func (r *missedTrial) operate(j *trialJob) {
 		j.resume = r.pause(j.Job, pick(r.rng, 0, 2*r.period))
 	case n == 1 && r.period > minute:
 		if r.runManually(j.Job, time.Now().Truncate(second), false, nil) == singleton.Completed {
-			r.completed(j, r.dues[len(r.dues)-1])
+			due := r.dues[len(r.dues)-1]
+			if r.observed != r.period && !j.done[due] {
+				j.unproven[due.Add(r.second)] = true
+			}
+			r.completed(j, due)
 		}
 	case n <= 3: // like the CLI, force only a tick that is not newer than the last completed one
 		lock, err := r.controls.Look(r.Context(), j.Spec.Name)
@@ -246,16 +260,26 @@ func (r *missedTrial) lists(m health.MissedTicks, due time.Time) bool {
 
 // checkDueTimes returns how many due times the status reports as missed.
 func (r *missedTrial) checkDueTimes(j *trialJob, status status.Status) (matched int) {
+	// Around an edit, two due times can resemble one listed tick, which must count only once.
+	used := make([]int, len(status.Missed))
+	match := func(lists func(health.MissedTicks) bool) bool {
+		for i, m := range status.Missed {
+			if used[i] < m.Count && lists(m) {
+				used[i]++
+				matched++
+				return true
+			}
+		}
+		return false
+	}
+
 	for _, due := range slices.Concat(r.earlier, r.dues) {
 		tick := due.Add(r.second)
-		missed := slices.ContainsFunc(status.Missed, func(m health.MissedTicks) bool { return r.lists(m, due) })
+		missed := match(func(m health.MissedTicks) bool { return r.lists(m, due) })
 		rerunInFlight := slices.ContainsFunc(r.Held, func(event []byte) bool {
 			e, err := events.DecodeOutbound(event)
 			return err == nil && e.Detail.About().Tick.Equal(tick)
 		})
-		if missed {
-			matched++
-		}
 		if missed && j.done[due] && !j.unproven[tick] && !j.shifted[due] && !rerunInFlight {
 			r.Fatalf("at %s: %s completed %s, but missed %v", elapsed(), j.Name(), due, status.Missed)
 		}
@@ -268,6 +292,10 @@ func (r *missedTrial) checkDueTimes(j *trialJob, status status.Status) (matched 
 		if !covered && !inGrace && !missed && (!open || !status.Overdue) {
 			r.Fatalf("at %s: nothing reports tick %s of %s: done %s, missed %v", elapsed(), due, j.Name(), status.Done, status.Missed)
 		}
+	}
+
+	for _, due := range r.assumed {
+		match(func(m health.MissedTicks) bool { return m.Cause == health.CausePaused && r.lists(m, due) })
 	}
 	return matched
 }
