@@ -23,7 +23,7 @@ func (t *target) confirmTicks(ctx context.Context, client *operator.Client, j ca
 	if f.force {
 		listed := dispatch.ListedFor(ctx, client, j, ticks)
 		what, cautions = forcedPrompt(j, listed, ticks, f)
-		cautions = append(cautions, t.overlappingWork(j, listed)...)
+		cautions = append(cautions, t.overlappingWork(j, listed, f)...)
 		cautions = append(cautions, t.earlierRerun(ctx, client, j, ticks, f)...)
 	}
 	readsTime := f.from != "" && !j.CatchesUp()
@@ -108,16 +108,20 @@ func listedCautions(listed dispatch.Listed, zone *time.Location) (cautions []str
 }
 
 // overlappingWork returns a caution if another tick has work left in the time that the rerun covers.
-func (t *target) overlappingWork(j catalog.Job, listed dispatch.Listed) []string {
-	e, found := listed.Overlapping()
+func (t *target) overlappingWork(j catalog.Job, listed dispatch.Listed, f runFlags) []string {
+	e, found := listed.Overlapping(f.restart)
 	if !found {
 		return nil
 	}
 
+	text := fmt.Sprintf("the tick of %s keeps its position, so finishing that tick later can repeat this rerun's work",
+		show.Moment(e.Last, operator.Zone(j)))
+	if f.yes { // the rerun starts now, and the other tick's command would discard it
+		return []string{text}
+	}
+
 	args := append([]string{"run", j.Spec.Name}, e.Remedy.Flags()...)
-	text := fmt.Sprintf("the tick of %s keeps its position, so finishing that tick later can repeat this rerun's work. To finish it first, run `%s`",
-		show.Moment(e.Last, operator.Zone(j)), t.commandLine(args...))
-	return []string{text}
+	return []string{fmt.Sprintf("%s. To finish it first, run `%s`", text, t.commandLine(args...))}
 }
 
 // earlierRerun returns a caution if another command has already rerun one of the ticks.

@@ -74,9 +74,9 @@ func (l Listed) Resumes() bool {
 }
 
 // Overlapping returns the work left by another tick whose interval includes one of the ticks. A rerun does not move
-// that tick's position. It finds nothing once the rerun has started, because the entry's remedy would discard the rerun.
-func (l Listed) Overlapping() (_ health.Entry, found bool) {
-	if r := l.rerun; r != nil && !r.Done && l.selects(r.Tick) {
+// that tick's position. It finds nothing if a stored rerun resumes, because the entry's remedy would discard the rerun.
+func (l Listed) Overlapping(restart bool) (_ health.Entry, found bool) {
+	if r := l.rerun; r != nil && !r.Done && !restart && l.selects(r.Tick) {
 		return health.Entry{}, false
 	}
 

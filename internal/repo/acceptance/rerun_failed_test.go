@@ -142,8 +142,14 @@ func TestRerunWarnsOfOverlappingTickOnlyBeforeItStarts(t *testing.T) {
 
 		const rerun = "run report --tick 04:00 --force --yes"
 		const caution = "keeps its position"
-		if out := r.Want(exitFailed, rerun); !strings.Contains(out.Stderr, caution) {
-			r.Errorf("the new rerun has no warning:\n%s", out)
+		for _, command := range []string{rerun, rerun + " --restart"} {
+			out := r.Want(exitFailed, command)
+			if !strings.Contains(out.Stderr, caution) {
+				r.Errorf("the new rerun has no warning:\n%s", out)
+			}
+			if strings.Contains(out.Stderr, "To finish it first") {
+				r.Errorf("the started rerun advises a command that would discard it:\n%s", out)
+			}
 		}
 
 		r.failure = nil
