@@ -9,9 +9,10 @@ import (
 
 // This file matches the runs of a replaced schedule to their due times, which the current timetable cannot do.
 
-// coveredTick returns the delivered tick whose work a manual completion did before a schedule edit, or zero. A manual
-// run covers the newest due time, and only the recorded runs still show the due times of the replaced schedule.
-func (e LedgerEvent) coveredTick(watched history.Watched, entries []history.Entry) time.Time {
+// coveredTick returns the delivered tick that a manual completion covered before a check saw the schedule change.
+// A manual run covers only the newest due time. The time of the change is unknown, so the result is zero if either
+// schedule may have been due again before the manual tick.
+func (e LedgerEvent) coveredTick(current *timetable, watched history.Watched, entries []history.Entry) time.Time {
 	manual := e.run.TickSource == events.KindManual && e.run.Tick.Equal(e.Tick)
 	if !manual || !e.run.At.Before(watched.Changed) {
 		return time.Time{}
@@ -19,6 +20,15 @@ func (e LedgerEvent) coveredTick(watched history.Watched, entries []history.Entr
 
 	_, newest := newestScheduledTicks(entries, e.Tick)
 	if !e.passes(newest) {
+		return time.Time{}
+	}
+
+	// Only the recorded runs still show the period of the replaced schedule.
+	_, previous := newestScheduledTicks(entries, newest.Add(-time.Nanosecond))
+	period := newest.Sub(previous).Round(time.Minute)
+	replacedWasDue := e.Tick.Sub(newest.Truncate(time.Minute)) >= period
+	currentWasDue := current.explains(newest) && !current.covers(e.Tick, current.dueTimeOf(newest).due)
+	if replacedWasDue || currentWasDue {
 		return time.Time{}
 	}
 	return newest
@@ -54,6 +64,10 @@ func (l *ledger) replacedDueNear(m missedTick) (_ missedTick, found bool) {
 
 	recorded, found := l.ticks.coveredBy(m.due.Add(time.Minute))
 	if !found || recorded.times.fingerprint == l.Schedule {
+		return missedTick{}, false
+	}
+
+	if recorded.hasCause() && recorded.cause != m.cause { // the evidence comes from different runs
 		return missedTick{}, false
 	}
 

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -29,31 +30,36 @@ func wantListed(t *testing.T, stored EncodedLedger, watched history.Watched, wan
 	}
 }
 
-// The ticks of minutes 10 and 15 fail, and that of minute 17 completes. A check sees an edit in minute 25.
-func TestManualRunBeforeEditCoversOnlyNewestFailure(t *testing.T) {
+// The ticks of minutes 10 and 15 fail, and a later tick completes. A check sees an edit in minute 25.
+func TestManualRunBeforeEditCoversOnlyNewestDueTime(t *testing.T) {
 	both := []time.Time{minuteAt(10), minuteAt(15)}
 	for name, c := range map[string]struct {
-		source events.Kind
-		ran    int // the minute
-		reruns []int64
-		want   []time.Time
+		source    events.Kind
+		tick, ran int // minutes
+		rate      int // of the new schedule, in minutes
+		reruns    []int64
+		want      []time.Time
 	}{
-		"manual run":                {events.KindManual, 17, nil, both[:1]},
-		"manual run and a rerun":    {events.KindManual, 17, []int64{minuteAt(15).UnixMilli()}, both[:1]},
-		"manual run after the edit": {events.KindManual, 26, nil, both},
-		"scheduled run":             {events.KindRule, 17, nil, both},
+		"manual run":                 {events.KindManual, 17, 17, 20, nil, both[:1]},
+		"manual run and a rerun":     {events.KindManual, 17, 17, 20, []int64{minuteAt(15).UnixMilli()}, both[:1]},
+		"manual run after the edit":  {events.KindManual, 17, 26, 20, nil, both},
+		"old schedule was due again": {events.KindManual, 20, 20, 20, nil, both},
+		"new schedule was due again": {events.KindManual, 17, 17, 2, nil, both},
+		"scheduled run":              {events.KindRule, 17, 17, 20, nil, both},
 	} {
-		run := events.RunEnded{Header: events.Header{Tick: minuteAt(17), At: minuteAt(c.ran)}, Since: minuteAt(5), Marked: true, TickSource: c.source}
+		watched := editedToRate
+		watched.Rhythm = fmt.Sprintf("rate(%d minutes) ", c.rate)
+		run := events.RunEnded{Header: events.Header{Tick: minuteAt(c.tick), At: minuteAt(c.ran)}, Since: minuteAt(5), Marked: true, TickSource: c.source}
 		entries := append(failedRuns(both...), history.Entry{Detail: run})
 		stored := EncodedLedger{Record: marshal(ledger{Completed: c.reruns})}
 
 		t.Run(name+", replay", func(t *testing.T) {
-			report := Report{watched: editedToRate, at: minuteAt(30)}
-			wantListed(t, report.LedgerAfterReplay(stored, entries), editedToRate, c.want...)
+			report := Report{watched: watched, at: minuteAt(30)}
+			wantListed(t, report.LedgerAfterReplay(stored, entries), watched, c.want...)
 		})
 		t.Run(name+", late event", func(t *testing.T) {
 			e, _ := LedgerEventOf(run)
-			wantListed(t, e.Apply(stored, editedToRate, Records{History: entries}, minuteAt(30)), editedToRate, c.want...)
+			wantListed(t, e.Apply(stored, watched, Records{History: entries}, minuteAt(30)), watched, c.want...)
 		})
 	}
 }
@@ -88,6 +94,13 @@ func TestEditListsSlippedTickOnce(t *testing.T) {
 			slices.SortFunc(want, time.Time.Compare)
 			wantListed(t, stored, watched, want...)
 		})
+	}
+}
+
+func TestEditKeepsFailureNextToPausedTick(t *testing.T) {
+	before := ledger{ticks: tickList{{due: minuteAt(20), cause: CausePaused, times: timetableOf("cron(0/10 * * * ? *) ", true)}}.pack()}
+	if got := ticksAfterEdit(before.encode(minuteAt(24)), secondAt(21, 7)); len(got) != 2 {
+		t.Errorf("got %v, want the paused tick and the failed tick", got.pack().ranges())
 	}
 }
 

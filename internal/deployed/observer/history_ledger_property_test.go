@@ -24,8 +24,9 @@ import (
 // the plans also lose events or change the schedule. After each step, it checks the output of status:
 //
 //   - No completed tick is missed, unless the event of its rerun is lost or still on the bus. If a
-//     rule that is due every minute slips into the next minute, a real miss can be off by one. Until a
-//     check has seen an edit, the observer cannot know which due time a manual run covers.
+//     rule that is due every minute slips into the next minute, a real miss can be off by one. That also
+//     applies until a check has seen that rule's edit. A manual run proves nothing if another schedule
+//     of the job would have been due between the covered tick and the run.
 //   - Only due times of the current or an earlier schedule are missed, and the catch-up job has none. During a pause,
 //     a replaced schedule applies until a check has seen the edit.
 //   - With an unchanged schedule and no lost events, every due time after the first completion is
@@ -40,12 +41,22 @@ func TestMissedTickProperties(t *testing.T) {
 	for i := range uint64(seed.Cases(t, 12)) {
 		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
 			t.Parallel()
-			inMonitoring(t, func(f *stepped) {
-				n := first + i
-				(&missedTrial{stepped: f, rng: rand.New(rand.NewPCG(n, 0)), rate: n%2 == 0, loses: n/2%4 == 1, reschedules: n/2%4 == 3}).run()
-			})
+			runMissedTrial(t, first+i)
 		})
 	}
+}
+
+// In this plan, a failed tick slips into the next minute, and is still the last run after an edit to every minute.
+func TestCheckAfterEditListsLastFailureOnce(t *testing.T) {
+	t.Parallel()
+	runMissedTrial(t, 239)
+}
+
+func runMissedTrial(t *testing.T, n uint64) {
+	t.Helper()
+	inMonitoring(t, func(f *stepped) {
+		(&missedTrial{stepped: f, rng: rand.New(rand.NewPCG(n, 0)), rate: n%2 == 0, loses: n/2%4 == 1, reschedules: n/2%4 == 3}).run()
+	})
 }
 
 type missedTrial struct {
@@ -69,10 +80,11 @@ type trialJob struct {
 	catalog.Job
 	first    time.Time          // the first due time that was completed
 	done     map[time.Time]bool // completed or covered
-	unproven map[time.Time]bool // completed by a rerun whose event was lost, or manually during an unseen edit
+	unproven map[time.Time]bool // completed by a rerun whose event was lost, or by an ambiguous manual run
 	// shifted has the due times that completed in the next minute, right after a due time that did not.
 	// No record shows which of the two is missing.
 	shifted map[time.Time]bool
+	manual  map[time.Time]time.Time // the ticks of manual runs, by the due time that each covered
 	resume  func()
 }
 
@@ -84,7 +96,10 @@ func (r *missedTrial) run() {
 	r.check()
 	r.observed = r.period
 	for _, name := range []string{"adopted", "native"} {
-		r.jobs = append(r.jobs, &trialJob{Job: r.job(name), done: map[time.Time]bool{}, unproven: map[time.Time]bool{}, shifted: map[time.Time]bool{}})
+		r.jobs = append(r.jobs, &trialJob{
+			Job: r.job(name), done: map[time.Time]bool{}, unproven: map[time.Time]bool{},
+			shifted: map[time.Time]bool{}, manual: map[time.Time]time.Time{},
+		})
 	}
 	r.held, r.Copies = true, r.unreliableCopies
 	due, nextCheck, missed := night, night, 0
@@ -100,11 +115,7 @@ func (r *missedTrial) run() {
 		r.dues = append(r.dues, due)
 		r.deliver(due)
 		if r.reschedules && step%10 == 9 {
-			replaced := r.period
-			r.setSchedule()
-			for d := due.Add(replaced); d.Before(nextCheck.Add(r.period)); d = d.Add(replaced) {
-				r.assumed = append(r.assumed, d)
-			}
+			r.editSchedule(due, nextCheck)
 		}
 		next := due.Add(r.period)
 		if !r.rate {
@@ -139,6 +150,26 @@ func (r *missedTrial) setSchedule() {
 	r.Account.Rule("adopted", expression, "adopted", "")
 	r.Account.Rule("native", expression, "native", "")
 	r.earlier, r.dues = append(r.earlier, r.dues...), nil
+}
+
+// editSchedule replaces the schedule after one of its due times.
+func (r *missedTrial) editSchedule(due, nextCheck time.Time) {
+	replaced := r.period
+	r.setSchedule()
+
+	for d := due.Add(replaced); d.Before(nextCheck.Add(r.period)); d = d.Add(replaced) {
+		r.assumed = append(r.assumed, d)
+	}
+	r.doubtManualRuns(r.jobs[0], r.period)
+}
+
+// doubtManualRuns marks the due times that their manual runs would not have covered under another period.
+func (r *missedTrial) doubtManualRuns(j *trialJob, period time.Duration) {
+	for due, tick := range j.manual {
+		if tick.Sub(due) >= period-minute { // a rate's tick can be a minute early
+			j.unproven[due.Add(r.second)] = true
+		}
+	}
 }
 
 func (r *missedTrial) unreliableCopies(d events.Detail) int {
@@ -203,8 +234,9 @@ func (r *missedTrial) operate(j *trialJob) {
 	case n == 1 && r.period > minute:
 		if r.runManually(j.Job, time.Now().Truncate(second), false, nil) == singleton.Completed {
 			due := r.dues[len(r.dues)-1]
-			if r.observed != r.period && !j.done[due] {
-				j.unproven[due.Add(r.second)] = true
+			if !j.done[due] {
+				j.manual[due] = time.Now()
+				r.doubtManualRuns(j, r.observed)
 			}
 			r.completed(j, due)
 		}
