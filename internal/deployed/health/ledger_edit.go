@@ -27,8 +27,9 @@ func (e LedgerEvent) coveredTick(current *timetable, watched history.Watched, en
 	_, previous := newestScheduledTicks(entries, newest.Add(-time.Nanosecond))
 	period := newest.Sub(previous).Round(time.Minute)
 	replacedWasDue := e.Tick.Sub(newest.Truncate(time.Minute)) >= period
-	currentWasDue := current.explains(newest) && !current.covers(e.Tick, current.dueTimeOf(newest).due)
-	if replacedWasDue || currentWasDue {
+	currentWasDue := !current.covers(e.Tick, current.dueTimeOf(newest).due)
+	unseenSchedule := LastSeenDisabled(watched) && !current.explains(newest) // an edit preceded the disabling
+	if replacedWasDue || currentWasDue || unseenSchedule {
 		return time.Time{}
 	}
 	return newest

@@ -8,6 +8,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/overdue"
 )
 
 func secondAt(minute, second int) time.Time {
@@ -60,6 +61,24 @@ func TestManualRunBeforeEditCoversOnlyNewestDueTime(t *testing.T) {
 		t.Run(name+", late event", func(t *testing.T) {
 			e, _ := LedgerEventOf(run)
 			wantListed(t, e.Apply(stored, watched, Records{History: entries}, minuteAt(30)), watched, c.want...)
+		})
+	}
+}
+
+// The tick of minute 22 fails, and a manual run follows in minute 27. A check sees the change in minute 30.
+func TestManualRunDoesNotCoverFailureOfAnotherSchedule(t *testing.T) {
+	for name, fingerprint := range map[string]string{
+		"moved to minute 25":        "cron(25 * * * ? *) ",
+		"edited, and then disabled": overdue.Disabled,
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := events.RunEnded{Header: events.Header{Tick: minuteAt(27), At: minuteAt(27)}, Since: minuteAt(0), Marked: true, TickSource: events.KindManual}
+			entries := append(failedRuns(minuteAt(22)), history.Entry{Detail: run})
+			watched := history.Watched{Rhythm: fingerprint, Changed: minuteAt(30), Tracked: minuteAt(0)}
+			stored := EncodedLedger{Record: marshal(ledger{Schedule: cronEveryHour})}
+
+			report := Report{watched: watched, at: minuteAt(30)}
+			wantListed(t, report.LedgerAfterReplay(stored, entries), watched, minuteAt(22))
 		})
 	}
 }

@@ -166,7 +166,11 @@ func (r *missedTrial) editSchedule(due, nextCheck time.Time) {
 // doubtManualRuns marks the due times that their manual runs would not have covered under another period.
 func (r *missedTrial) doubtManualRuns(j *trialJob, period time.Duration) {
 	for due, tick := range j.manual {
-		if tick.Sub(due) >= period-minute { // a rate's tick can be a minute early
+		next := due.Truncate(period).Add(period)
+		if r.rate {
+			next = due.Add(period - minute) // a rate's tick can be a minute early
+		}
+		if !tick.Before(next) {
 			j.unproven[due.Add(r.second)] = true
 		}
 	}
