@@ -1,0 +1,57 @@
+package acceptance
+
+import (
+	"cmp"
+	"context"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// The backfill's first invocation finishes the job's first tick, 02:00, instead of the requested tick.
+func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
+	for name, c := range map[string]struct {
+		spec       string
+		checkpoint bool
+	}{
+		"CatchUp":                 {`{"catchUp":"2h"}`, true},
+		"ExpectedInterval":        {`{"expectedInterval":"1h"}`, true},
+		"unlimited first tick":    {`{}`, true},
+		"long job":                {`{"catchUp":"2h","finishWithin":"1h"}`, true},
+		"long job without cursor": {`{"catchUp":"2h","finishWithin":"1h"}`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simulate(t, func(s *simulation.Installation) {
+				failing := true
+				var counts [7]int // of the rows from 19:30 to 01:30
+				work := func(ctx context.Context, run *singleton.Run) error {
+					if failing && c.checkpoint {
+						return cmp.Or(run.Checkpoint(ctx, "1"), simulation.ErrDown)
+					}
+					if failing {
+						return simulation.ErrDown
+					}
+
+					for i := range counts {
+						row := time.Date(2000, 1, 2, 19+i, 30, 0, 0, time.UTC)
+						if row.After(run.Since) && !row.After(run.Tick) {
+							counts[i]++
+						}
+					}
+					return nil
+				}
+				f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Spec: c.spec, Schedule: simulation.Hourly, Work: work})
+				s.PassTicks(f, 1)
+				failing = false
+
+				out := s.Want(exitOK, "run report --from 2000-01-02T20:00:00Z --to 2000-01-03T01:00:59Z --force --yes")
+				if counts != [7]int{1, 1, 1, 1, 1, 1, 1} {
+					s.Errorf("the rows were processed %v times, want once each:\n%s", counts, out)
+				}
+			})
+		})
+	}
+}
