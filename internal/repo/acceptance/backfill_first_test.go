@@ -55,3 +55,25 @@ func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestBackfillDoesNotRepeatTickCoveredWithWorkLeft(t *testing.T) {
+	withPagedReport(t, func(r *pagedReport) {
+		r.Want(exitOK, "pause report --reason test")
+		r.PassTicks(r.function, 1)
+		r.Want(exitOK, "resume report")
+
+		r.failHour = 4
+		r.failPage = 2
+		r.failure = simulation.ErrDown
+		r.Want(exitFailed, "run report --tick 04:01")
+
+		runs := 0
+		r.function.Work = func(context.Context, *singleton.Run) error {
+			runs++
+			return nil
+		}
+		if out := r.Want(exitOK, "run report --tick 04:00 --force --yes"); runs != 1 {
+			r.Errorf("the handler ran %d times, want only the run that resumes 04:01:\n%s", runs, out)
+		}
+	})
+}
