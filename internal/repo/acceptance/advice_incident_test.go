@@ -84,7 +84,8 @@ type incident struct {
 
 	periods []faultPeriod
 	unseen  []faultPeriod // due times that no check saw overdue before a completion whose event was lost
-	// restarted has the half-done ticks that lost their cursor. The manual warns that they start over.
+	// restarted has the half-done ticks that lost their cursor, and those whose retries bypassed the lock.
+	// The manual warns that they start over.
 	restarted []simulation.Due
 	forgotten []time.Time // see [onCall.mayBeForgotten]
 }
@@ -291,11 +292,13 @@ func (i *incident) operate(name string, wait func()) {
 		i.Deploy(i.source)
 	case "rollback":
 		i.noteRestarts()
+		i.notePendingRetries()
 		i.RollBackAlias(f)
 		wait()
 		i.endBypass()
 	case "bypass":
 		i.noteRestarts()
+		i.notePendingRetries()
 		f.Bypass = true
 		i.Deploy(f)
 		wait()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 
@@ -24,6 +25,24 @@ func (i *incident) noteRestarts() {
 
 	for _, d := range i.uncompleted() {
 		if _, most := i.Effects(i.job, d.At); most > 0 {
+			i.restarted = append(i.restarted, d)
+		}
+	}
+}
+
+// notePendingRetries records the unfinished tick of a long job that is about to lose its lock, if its runs have just
+// crashed. Lambda retries each of those invocations, and each retry then runs the whole tick.
+func (i *incident) notePendingRetries() {
+	lock, err := i.client.Look(i.Context(), i.lock)
+	i.Must(err)
+
+	justCrashed := i.anyPeriod(func(p faultPeriod) bool { return time.Since(p.to) < 3*time.Minute }, "kill")
+	if !justCrashed || !health.LongTickUnfinished(lock) {
+		return
+	}
+
+	for _, d := range i.uncompleted() {
+		if d.At.Equal(lock.Chain.Tick.Truncate(time.Minute)) {
 			i.restarted = append(i.restarted, d)
 		}
 	}

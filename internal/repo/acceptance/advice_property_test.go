@@ -137,7 +137,10 @@ var (
 func (o *onCall) respond() {
 	if o.plan.Alerts {
 		for _, m := range slices.Backward(o.TakeMessages()) {
-			o.followAlert(m)
+			itemsExpired := strings.HasSuffix(m.Subject, "skipped items") && time.Since(m.At) > history.Retention
+			if !itemsExpired {
+				o.followAlert(m)
+			}
 		}
 	}
 	previous := ""
