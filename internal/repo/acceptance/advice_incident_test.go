@@ -299,8 +299,7 @@ func (i *incident) operate(name string, wait func()) {
 	case "bypass":
 		i.noteRestarts()
 		i.notePendingRetries()
-		f.Bypass = true
-		i.Deploy(f)
+		i.beginBypass()
 		wait()
 		i.endBypass()
 	default:

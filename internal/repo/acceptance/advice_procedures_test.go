@@ -81,6 +81,16 @@ func (i *incident) loggedTick(d simulation.Due) string {
 	return d.At.Add(i.RuleSecond).Format(time.RFC3339)
 }
 
+// beginBypass follows docs/repairs.md#emergency-bypass. A Go function keeps its tag, because the observer must
+// limit the invocations of such code by itself.
+func (i *incident) beginBypass() {
+	i.job.Bypass = true
+	i.Deploy(i.job)
+	if i.job.Runtime == simulation.Layer {
+		i.Account.Edit(func() { delete(i.Account.Functions[i.job.Name], "Tags") })
+	}
+}
+
 // endBypass follows docs/moves.md#end-a-bypass.
 func (i *incident) endBypass() {
 	i.job.Bypass = false
