@@ -30,19 +30,21 @@ func (i *incident) noteRestarts() {
 	}
 }
 
-// notePendingRetries records the unfinished tick of a long job that is about to lose its lock, if its runs have just
-// crashed. Lambda retries each of those invocations, and each retry then runs the whole tick.
+// notePendingRetries records the ticks whose failed invocations Lambda will retry after a catch-up job has lost its
+// lock. Each retry then runs the whole tick, even if another invocation has completed that tick.
 func (i *incident) notePendingRetries() {
-	lock, err := i.client.Look(i.Context(), i.lock)
-	i.Must(err)
-
-	justCrashed := i.anyPeriod(func(p faultPeriod) bool { return time.Since(p.to) < 3*time.Minute }, "kill")
-	if !justCrashed || !health.LongTickUnfinished(lock) {
+	const lastRetry = 3 * time.Minute
+	justFailed := i.anyPeriod(func(p faultPeriod) bool { return time.Since(p.to) < lastRetry }, "kill", "fail once")
+	if !justFailed || !i.plan.catchesUp() {
 		return
 	}
 
-	for _, d := range i.uncompleted() {
-		if d.At.Equal(lock.Chain.Tick.Truncate(time.Minute)) {
+	lock, err := i.client.Look(i.Context(), i.lock)
+	i.Must(err)
+
+	for _, d := range i.Dues(i.job) {
+		continued := health.LongTickUnfinished(lock) && d.At.Equal(lock.Chain.Tick.Truncate(time.Minute))
+		if continued || time.Since(d.At) < lastRetry {
 			i.restarted = append(i.restarted, d)
 		}
 	}

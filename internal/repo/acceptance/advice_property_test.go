@@ -102,12 +102,17 @@ func (o *onCall) play() {
 
 // checkRecoveries checks that each recovery so far names the ticks that it leaves behind.
 func (o *onCall) checkRecoveries() {
+	var sent strings.Builder // all messages so far
 	for _, m := range o.Messages() {
+		sent.WriteString(m.Text)
 		if o.plan.catchesUp() || !strings.HasSuffix(m.Subject, "recovered") || strings.Contains(m.Text, "missed") {
 			continue
 		}
 		missing, _ := o.Audit(o.job, m.At.Add(-o.grace-time.Minute))
 		missing = slices.DeleteFunc(slices.DeleteFunc(missing, o.mayStayMissing), o.mayLookHealthy)
+		if strings.Contains(m.Text, "still paused") { // a paused job's alert need not name a tick again
+			missing = slices.DeleteFunc(missing, func(d simulation.Due) bool { return strings.Contains(sent.String(), "--tick "+d.String()) })
+		}
 		if len(missing) > 0 {
 			o.Errorf("the recovery at %s does not name the missing work: %v", m.At, missing)
 		}
