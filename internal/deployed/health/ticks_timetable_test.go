@@ -20,10 +20,9 @@ var editedToRate = history.Watched{Rhythm: "rate(20 minutes) ", Changed: minuteA
 // ticksAfterEdit completes the first tick of the new schedule, and returns the missed ticks. The failed
 // ticks are in ascending order.
 func ticksAfterEdit(stored EncodedLedger, failed ...time.Time) tickList {
-	var entries []history.Entry
-	for _, tick := range slices.Backward(failed) {
-		entries = append(entries, history.Entry{Detail: events.RunEnded{Header: events.Header{Tick: tick}, Outcome: "failed", TickSource: events.KindRule}})
-	}
+	entries := failedRuns(failed...)
+	slices.Reverse(entries)
+
 	now := minuteAt(41)
 	e, _ := LedgerEventOf(events.RunEnded{Header: events.Header{Tick: minuteAt(40)}, Since: minuteAt(15), Marked: true, TickSource: events.KindRule})
 	return readLedger(e.Apply(stored, editedToRate, Records{History: entries}, now), editedToRate, true, now).ticks.unpack()

@@ -58,14 +58,7 @@ func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
 
 func TestBackfillDoesNotRepeatTickCoveredWithWorkLeft(t *testing.T) {
 	withPagedReport(t, func(r *pagedReport) {
-		r.Want(exitOK, "pause report --reason test")
-		r.PassTicks(r.function, 1)
-		r.Want(exitOK, "resume report")
-
-		r.failHour = 4
-		r.failPage = 2
-		r.failure = simulation.ErrDown
-		r.Want(exitFailed, "run report --tick 04:01")
+		r.failManualTick()
 
 		runs := 0
 		r.function.Work = func(context.Context, *singleton.Run) error {

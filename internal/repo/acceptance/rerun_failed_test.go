@@ -65,6 +65,19 @@ func (r *pagedReport) failRerun(flags string, page int, failure error) {
 	r.failure = nil
 }
 
+// failManualTick pauses the job during the tick of 04:00. It then runs a tick of 04:01, which fails at its last page.
+func (r *pagedReport) failManualTick() {
+	r.Helper()
+	r.Want(exitOK, "pause report --reason test")
+	r.PassTicks(r.function, 1)
+	r.Want(exitOK, "resume report")
+
+	r.failHour = 4
+	r.failPage = 2
+	r.failure = simulation.ErrDown
+	r.Want(exitFailed, "run report --tick 04:01")
+}
+
 func (r *pagedReport) wantPages(hour int, want string) {
 	r.Helper()
 	if got := r.pages[hour]; got != want {
@@ -127,15 +140,8 @@ func TestStatusResumesStoppedPartitionsBeforeRerun(t *testing.T) {
 
 func TestRerunWarnsOfOverlappingTickOnlyBeforeItStarts(t *testing.T) {
 	withPagedReport(t, func(r *pagedReport) {
-		r.Want(exitOK, "pause report --reason test")
-		r.PassTicks(r.function, 1)
-		r.Want(exitOK, "resume report")
-
 		// A manual tick covers 04:00, and completes with its last page left.
-		r.failHour = 4
-		r.failPage = 2
-		r.failure = simulation.ErrDown
-		r.Want(exitFailed, "run report --tick 04:01")
+		r.failManualTick()
 		r.function.Work = func(context.Context, *singleton.Run) error { return nil }
 		r.Want(exitOK, "run report --tick 04:01", "work left")
 		r.function.Work = r.work
