@@ -1348,6 +1348,7 @@ var _ = func(v control.Controls) {
 	_ = control.Controls{}
 }
 var _ func(*control.Controls, context.Context, control.State) error = (*control.Controls).ClearCursor
+var _ func(*control.Controls, context.Context, control.State) error = (*control.Controls).DismissRerun
 var _ func(*control.Controls, context.Context, string) (control.State, error) = (*control.Controls).Look
 var _ func(*control.Controls, context.Context, string, control.Pause) (control.Pause, error) = (*control.Controls).Pause
 var _ func(*control.Controls, context.Context, control.State, string, string) error = (*control.Controls).Release
