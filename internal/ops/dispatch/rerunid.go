@@ -42,25 +42,45 @@ type resumeToken struct {
 	// done is the last completed tick when the rerun started, or zero. Newer ticks must run only
 	// once, so they are not repeated if a scheduled tick covers them first.
 	done time.Time
+	// unfinished is a tick whose run or rerun was unfinished, or zero. It is not repeated if another run finishes it.
+	unfinished time.Time
 }
 
+// String returns ID.DONE or ID.DONE_UNFINISHED.
 func (t resumeToken) String() string {
-	return t.id + "." + strconv.FormatInt(max(t.done.UnixMilli(), 0), 36)
+	text := t.id + "." + formatTokenTime(t.done)
+	if !t.unfinished.IsZero() {
+		text += "_" + formatTokenTime(t.unfinished)
+	}
+	return text
 }
 
 func parseResumeToken(text string) (resumeToken, error) {
 	dot := strings.LastIndexByte(text, '.')
-	ms, err := strconv.ParseInt(text[dot+1:], 36, 64)
-	badTime := err != nil || ms < 0
-	badID := dot < 1 || dot > maxRerunID || !utf8.ValidString(text)
-	if badTime || badID {
+	validID := dot >= 1 && dot <= maxRerunID && utf8.ValidString(text)
+
+	doneText, unfinishedText, found := strings.Cut(text[dot+1:], "_")
+	if !found {
+		unfinishedText = "0"
+	}
+	done, validDone := parseTokenTime(doneText)
+	unfinished, validUnfinished := parseTokenTime(unfinishedText)
+
+	if !validID || !validDone || !validUnfinished {
 		return resumeToken{}, fmt.Errorf("invalid --resume %s: must be the value that an interrupted command printed", show.Quote(text))
 	}
-	t := resumeToken{id: text[:dot]}
+	return resumeToken{id: text[:dot], done: done, unfinished: unfinished}, nil
+}
+
+// formatTokenTime returns Unix milliseconds in base 36, or "0" for the zero time.
+func formatTokenTime(t time.Time) string { return strconv.FormatInt(max(t.UnixMilli(), 0), 36) }
+
+func parseTokenTime(text string) (t time.Time, valid bool) {
+	ms, err := strconv.ParseInt(text, 36, 64)
 	if ms > 0 {
-		t.done = time.UnixMilli(ms).UTC()
+		t = time.UnixMilli(ms).UTC()
 	}
-	return t, nil
+	return t, err == nil && ms >= 0
 }
 
 const maxRerunID = 64 // see events.Tick.Rerun

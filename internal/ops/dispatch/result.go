@@ -36,8 +36,9 @@ type Ran struct {
 
 	followed bool                 // the tick took several invocations
 	raised   bool                 // the handler reported the error, so its process did not crash
-	note     string               // why the tick needed no invocation
+	note     string               // why the tick had no separate run
 	skipped  []events.SkippedItem // the items that the completed tick skipped
+	remedy   resumeToken          // set if the tick was displaced
 }
 
 // Done reports whether the run completed.
@@ -115,7 +116,7 @@ func (r Ran) Text(zone *time.Location) string {
 	if because != "" {
 		text += " because " + because
 	}
-	if res.Outcome == singleton.Completed && res == r.Result {
+	if res.Outcome == singleton.Completed && res == r.Result && r.note == "" {
 		text += fmt.Sprintf(" after %s (token %d)", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
 	}
 	if res.Error != "" {
@@ -156,7 +157,7 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 
 	ran = Ran{Outcome: string(singleton.Completed)}
 	for _, item := range after.Skipped { // the handler's response does not list them
-		if item.Tick.Equal(tick) {
+		if item.Tick.Equal(tick) || (recorded && item.Tick.Equal(last.Tick)) {
 			ran.skipped = append(ran.skipped, item)
 		}
 	}
@@ -166,7 +167,10 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 	if recorded {
 		ran.Result = &singleton.Result{
 			Job: lock, Tick: tick, Outcome: singleton.Completed, Marked: !tick.IsZero(), Token: after.Token,
-			WorkedMS: last.Ended.Sub(last.Started).Milliseconds(), RequestID: out.RequestID,
+			WorkedMS: last.Ended.Sub(last.Started).Milliseconds(), RequestID: out.RequestID, Skipped: ran.skipped,
+		}
+		if last.Tick.After(tick) {
+			ran.Result.RunsTick = last.Tick
 		}
 	}
 

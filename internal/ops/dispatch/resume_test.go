@@ -71,7 +71,7 @@ func TestForcedEventProtectsStoredRerun(t *testing.T) {
 func TestBackfillOmitsOnlyTickCompletedSinceItsStart(t *testing.T) {
 	b := &Backfill{token: resumeToken{done: clockAt(1)}}
 	for hour, want := range map[int]bool{1: false, 2: true, 3: false} {
-		note := b.finished(control.State{Tick: clockAt(2)}, clockAt(hour-1), clockAt(hour))
+		note := b.finished(t.Context(), control.State{Tick: clockAt(2)}, clockAt(hour-1), clockAt(hour))
 		if got := note != ""; got != want {
 			t.Errorf("tick %d: finished = %t, want %t", hour, got, want)
 		}

@@ -48,7 +48,7 @@ func PlanRetry(ctx context.Context, c *operator.Client, r RunRequest, tick time.
 		return nil, fmt.Errorf("--skipped cannot be added to the rerun of --resume %s, which started without it", show.Quote(resume))
 	}
 	b.Skipped, b.unrecorded = b.recordedSkips(ctx, s)
-	if len(b.Skipped) == 0 && !operator.SelectsRerun(s, tick) && b.finished(s, tick, tick) == "" {
+	if len(b.Skipped) == 0 && !operator.SelectsRerun(s, tick) && b.finished(ctx, s, tick, tick) == "" {
 		return nil, b.noSkips()
 	}
 	return b, nil

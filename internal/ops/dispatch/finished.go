@@ -1,0 +1,63 @@
+package dispatch
+
+import (
+	"context"
+	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// This file keeps a backfill from repeating work that was done after the backfill first started.
+
+// finished explains why the tick needs no invocation, or returns "".
+func (b *Backfill) finished(ctx context.Context, s control.State, since, tick time.Time) string {
+	if s.Rerun != nil && b.alreadyRerun(s.Rerun, tick) {
+		return "was already rerun"
+	}
+
+	completedAtStart := !tick.After(b.token.done)
+	stillOpen := tick.After(s.Tick)
+	if completedAtStart || stillOpen {
+		return ""
+	}
+
+	// Another run has completed the tick, or a newer tick, since the backfill started.
+	switch {
+	case s.Gap != nil && tick.After(s.Gap.From) && since.Before(s.Gap.To):
+		if gapIsUpstream(b.Job, since, s.Tick) {
+			return upstreamGapNote
+		}
+	case b.precedesFirstInterval(s, tick):
+	case b.sameTick(tick, s.Tick), b.sameTick(tick, b.token.unfinished):
+		return "was completed by another run"
+	case b.Job.CatchesUp(), b.client.InPeriod(ctx, b.Job, tick, b.token.unfinished):
+		return coveredNote
+	}
+	return ""
+}
+
+// alreadyRerun reports whether the job's stored rerun has done the backfill's work for a tick.
+func (b *Backfill) alreadyRerun(r *control.Rerun, tick time.Time) bool {
+	own := r.ID == b.token.id
+	if !b.sameTick(tick, r.Tick) {
+		return own && r.Tick.After(tick)
+	}
+
+	// Another command repeats a rerun without a checkpoint under a new ID.
+	awaited := r.Tick.Equal(b.token.unfinished) && b.sameFlags(r)
+	return r.Done && (own || awaited)
+}
+
+// precedesFirstInterval reports whether the job has completed its first tick during the backfill, with work left and
+// an interval that starts after the given tick. The job's gap then shows only that work.
+func (b *Backfill) precedesFirstInterval(s control.State, tick time.Time) bool {
+	return b.token.done.IsZero() && len(s.Undone) > 0 && !tick.After(s.Undone[0].Since)
+}
+
+// rememberUnfinished stores an unfinished tick in the token, unless the token has one that the backfill has not
+// passed. Any later delivery can finish that tick, and the lock item of a plain function keeps no record of that.
+func (b *Backfill) rememberUnfinished(current, unfinished time.Time) {
+	if !b.Job.CatchesUp() && b.token.unfinished.Before(current) {
+		b.token.unfinished = unfinished
+	}
+}

@@ -1,0 +1,44 @@
+package operator
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/catalog"
+)
+
+// InPeriod reports whether a later tick is a manual tick that precedes the due time after a tick. A plain function
+// then does the same work for both ticks. Without a readable history, only the current schedule decides.
+func (c *Client) InPeriod(ctx context.Context, j catalog.Job, tick, later time.Time) bool {
+	if !later.After(tick) {
+		return false
+	}
+
+	due := c.PreviousTick(j, later.Add(time.Minute)) // includes a due time in the later tick's minute
+	if due.IsZero() || due.After(tick) {
+		return false
+	}
+	return !c.startedByTrigger(ctx, j, later) // an earlier schedule may have had a shorter period
+}
+
+// startedByTrigger reports whether the history shows that no operator requested a tick's first run.
+func (c *Client) startedByTrigger(ctx context.Context, j catalog.Job, tick time.Time) bool {
+	if c.History == nil {
+		return false
+	}
+	entries, _ := c.History.List(ctx, j.Spec.Name, history.Query{From: tick, To: tick}) // after an error, nothing is known
+	slices.SortFunc(entries, func(a, b history.Entry) int { return a.Detail.About().At.Compare(b.Detail.About().At) })
+
+	for _, e := range entries {
+		switch run := e.Detail.(type) {
+		case events.RunStarted:
+			return run.TickSource != events.KindManual
+		case events.RunEnded:
+			return run.TickSource != events.KindManual
+		}
+	}
+	return false
+}
