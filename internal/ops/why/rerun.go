@@ -11,12 +11,12 @@ import (
 // rerunNotes describes the job's unfinished forced rerun, or returns nil if there is none.
 func rerunNotes(f *Facts) []string {
 	text, resumeFlags := f.words.Rerun(f.State, f.Now)
-	if text == "" {
+	running := resumeFlags == nil
+	if text == "" || (running && f.holderDied()) { // just after a crash, the last heartbeat is still recent
 		return nil
 	}
 
 	notes := []string{"The " + text + "."}
-	running := resumeFlags == nil
 	if running || itemloop.IsRetry(f.State.Rerun.ID) { // a retry of skipped items has only one tick
 		return notes
 	}
@@ -38,23 +38,32 @@ func withRerunSteps(f *Facts, steps []Step) []Step {
 	if !replaced && f.Lost == "" {
 		steps = append(steps, resume.introduce("Only an operator continues a forced rerun. To "+show.ResumePhrase(rerun)+":"))
 	}
+	if !replaced { // otherwise the entry stays listed even if another rerun replaces this one
+		steps = beforeOtherReruns(f, steps, resume)
+	}
 
 	closesWithEntry := replaced && len(closingSteps(f, entry)) > 0
-	if health.OnlyStarted(rerun) && !closesWithEntry {
-		text := "The forced rerun of " + f.words.Tick(rerun.Tick) + " may have cleared that tick's output. If the tick needs no more work, close it instead:"
-		steps = append(steps, f.commandWithReason("progress", "--close", "--tick", exactTime(rerun.Tick)).introduce(text))
-	}
-
-	if replaced { // the entry stays listed even if another rerun replaces this one
+	if !health.OnlyStarted(rerun) || closesWithEntry {
 		return steps
 	}
-	return beforeOtherReruns(f, steps, resume)
+
+	text := "The forced rerun of " + f.words.Tick(rerun.Tick) + " may have cleared that tick's output. If the tick needs no more work, close it instead:"
+	closing := f.commandWithReason("progress", "--close", "--tick", exactTime(rerun.Tick)).introduce(text)
+	if i := indexOfCommand(steps, resume); i >= 0 {
+		return slices.Insert(steps, i+1, closing)
+	}
+	return append(steps, closing)
+}
+
+// indexOfCommand returns the index of the first step with the command, or -1.
+func indexOfCommand(steps []Step, command Command) int {
+	return slices.IndexFunc(steps, func(step Step) bool { return step.Command.line == command.line })
 }
 
 // beforeOtherReruns moves the step of the resume command before the listed reruns. A job stores only one rerun, so
 // those would discard the rerun that the command continues.
 func beforeOtherReruns(f *Facts, steps []Step, resume Command) []Step {
-	from := slices.IndexFunc(steps, func(step Step) bool { return step.Command.line == resume.line })
+	from := indexOfCommand(steps, resume)
 	to := slices.IndexFunc(steps, func(step Step) bool {
 		return step.runs() && step.Command.listed && !step.Command.tick.After(f.State.Tick)
 	})
