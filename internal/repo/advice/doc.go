@@ -1,7 +1,8 @@
 // Package advice tests that an operator who runs the commands that solotick prints ends with the right data.
 //
 // Each test plays a script of faults and commands on package simulation. A simulated operator then follows
-// the printed advice until none remains, and an audit looks for lost, repeated and stale rows.
+// the printed advice until none remains, and an audit looks for lost, repeated and stale rows. Each tick that a
+// command calls completed or covered must also be in the handler's own log.
 //
 // # Scripts
 //

@@ -28,13 +28,15 @@ const (
 
 // A jobKind is a way to write and deploy the job.
 type jobKind struct {
-	runtime     simulation.Runtime
-	spec        string
-	loop        loop
-	scheduler   bool   // the trigger is a schedule instead of a rule
-	stack       bool   // the job is in a project stack
-	partitioned bool   // a final handler publishes the output
-	upstream    string // the job that has the trigger, if any
+	runtime      simulation.Runtime
+	spec         string
+	loop         loop
+	scheduler    bool   // the trigger is a schedule instead of a rule
+	stack        bool   // the job is in a project stack
+	short        bool   // the stack's job has no FinishWithin
+	partitioned  bool   // a final handler publishes the output
+	upstream     string // the job that has the trigger, if any
+	upstreamSpec string
 }
 
 var jobKinds = map[string]jobKind{
@@ -68,15 +70,19 @@ type reportJob struct {
 	sim   *simulation.Installation
 	store *store
 
-	mu    sync.Mutex
-	fault fault
-	calls []hours // the intervals of the handler's calls since setFault
+	mu        sync.Mutex
+	fault     fault
+	calls     []hours // the intervals of the handler's calls since setFault
+	succeeded []hours // the intervals of all calls that have returned nil
 }
 
 func deploy(sim *simulation.Installation, kind jobKind) *reportJob {
 	j := &reportJob{jobKind: kind, sim: sim, store: newStore()}
 	if kind.stack {
 		spec := job.Spec{Name: "report", Schedule: simulation.Hourly, FinishWithin: time.Hour, Timeout: 30 * time.Second, Lease: 5 * time.Second}
+		if kind.short {
+			spec.FinishWithin = 0
+		}
 		sim.DeployJob(manifest.Job{Spec: spec}).Work = j.handle
 		return j
 	}
@@ -88,7 +94,7 @@ func deploy(sim *simulation.Installation, kind jobKind) *reportJob {
 	if kind.upstream == "" {
 		f.Schedule = simulation.Hourly
 	} else {
-		sim.Deploy(&simulation.Function{Name: kind.upstream, Runtime: simulation.GoStart, Schedule: simulation.Hourly})
+		sim.Deploy(&simulation.Function{Name: kind.upstream, Runtime: simulation.GoStart, Schedule: simulation.Hourly, Spec: kind.upstreamSpec})
 	}
 	sim.Deploy(f)
 	return j
@@ -132,7 +138,23 @@ func (j *reportJob) recordCall(interval hours) fault {
 	if j.fault.sparesFirstTick && interval.last == j.calls[0].last {
 		return fault{}
 	}
+	if j.fault.onlyHour != 0 && interval.last != j.fault.onlyHour {
+		return fault{}
+	}
 	return j.fault
+}
+
+func (j *reportJob) recordSuccess(interval hours) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.succeeded = append(j.succeeded, interval)
+}
+
+// hasHandled reports whether a successful call has included an hour's tick. A manual tick's interval can be empty.
+func (j *reportJob) hasHandled(hour int) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.ContainsFunc(j.succeeded, func(call hours) bool { return call.includes(hour) || call.last == hour })
 }
 
 // A call is one call of the handler or the final handler.
@@ -158,14 +180,23 @@ func (j *reportJob) handle(ctx context.Context, run *singleton.Run) error {
 		area:  stagingArea{run.Tick.Unix(), run.Partition},
 		rows:  slices.DeleteFunc(interval.rows(), func(r row) bool { return int(r)%run.Partitions != run.Partition }),
 	}
-	if !run.Final {
+	if err := c.process(ctx, interval); err != nil {
+		return err
+	}
+
+	j.recordSuccess(interval)
+	return nil
+}
+
+func (c call) process(ctx context.Context, interval hours) error {
+	if !c.run.Final {
 		if c.quits() {
 			return nil
 		}
 		if err := c.stage(ctx); err != nil {
 			return err
 		}
-		if j.partitioned {
+		if c.job.partitioned {
 			return nil
 		}
 	}
@@ -173,7 +204,7 @@ func (j *reportJob) handle(ctx context.Context, run *singleton.Run) error {
 	if err := c.injectFault(ctx, afterLoop); err != nil {
 		return err
 	}
-	j.store.publish(run.Tick, interval)
+	c.job.store.publish(c.run.Tick, interval)
 	return nil
 }
 

@@ -3,9 +3,12 @@ package advice
 import (
 	"context"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
+
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/solotick/solotick/internal/cli"
 	"github.com/solotick/solotick/internal/repo/simulation"
@@ -24,6 +27,11 @@ type operator struct {
 	usedSource    bool   // the preferred source has supplied a command
 	lastRunOutput string // of the latest run command, until the operator follows it
 	cautious      bool   // the current command may be outdated, so the operator declines if it has already run
+
+	falselyCompleted []row // of the ticks that failed checkCompletions
+
+	// intercept, if set, receives each request of a command. If it returns a response, the request is not sent.
+	intercept func(*http.Request) *http.Response
 }
 
 // runOwnCommand runs one of ownCommands, for the tick of an hour.
@@ -107,10 +115,20 @@ func (o *operator) run(command instruction) simulation.Output {
 func (o *operator) shell(line string) simulation.Output {
 	before := o.job.store.snapshot()
 	out := o.sim.Shell(line)
+	o.checkCompletions(out.Stdout)
 	if strings.Contains(line, "--skipped") {
 		o.audit.exemptItemsOfOtherTicks(before, o.job.store.snapshot())
 	}
 	return out
+}
+
+// checkCompletions records each tick that the output calls completed or covered, although the handler has not done it.
+func (o *operator) checkCompletions(output string) {
+	for _, hour := range o.completedHours(output) {
+		if !o.job.hasHandled(hour) {
+			o.falselyCompleted = append(o.falselyCompleted, rowsOf(hour)...)
+		}
+	}
 }
 
 // followAdvice follows the preferred source or else why, and reports whether either has a command.
@@ -142,7 +160,7 @@ func (o *operator) followAdvice() bool {
 	return !hasReadWhy && o.followFirst(o.why())
 }
 
-func (o *operator) why() string { return o.sim.Shell("why report").Stdout }
+func (o *operator) why() string { return o.shell("why report").Stdout }
 
 func (o *operator) followFirst(text string) (found bool) {
 	commands := o.instructions(text)
@@ -198,6 +216,16 @@ func (o *operator) runCLI(ctx context.Context, args []string, terminal simulatio
 	env := map[string]string{"USER": simulation.Operator}
 	if o.job.stack {
 		env["SOLOTICK_STACK"] = "solotick"
+	}
+
+	if o.intercept != nil {
+		next := terminal.AWS.HTTPClient
+		terminal.AWS.HTTPClient = smithyhttp.ClientDoFunc(func(r *http.Request) (*http.Response, error) {
+			if response := o.intercept(r); response != nil {
+				return response, nil
+			}
+			return next.Do(r)
+		})
 	}
 
 	input := &keyboard{answer: o.answer}

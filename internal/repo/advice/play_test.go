@@ -35,21 +35,28 @@ type incident struct {
 // play runs a script in a new installation, lets the operator repair the job, and audits the data.
 func play(t *testing.T, s script) result {
 	t.Helper()
-	kind := jobKinds[s.kind]
-	o := &operator{source: s.source, audit: newAudit()}
-
 	r := result{script: s}
+	withJob(t, jobKinds[s.kind], func(in incident) {
+		in.operator.source = s.source
+		r.problem = in.play(s.steps)
+		r.recognized = in.operator.recognized
+		r.usedSource = in.operator.usedSource
+		r.transcript = in.sim.Transcript()
+	})
+	return r
+}
+
+// withJob calls test with a new installation, whose job has not run yet.
+func withJob(t *testing.T, kind jobKind, test func(incident)) {
+	t.Helper()
+	o := &operator{audit: newAudit()}
 	simulation.Run(t, simulation.Options{CLI: o.runCLI, Manual: true, Stack: kind.stack}, func(sim *simulation.Installation) {
 		o.sim = sim
 		o.job = deploy(sim, kind)
 		sim.Must(sim.Check())
 
-		r.problem = incident{sim, o.job, o}.play(s.steps)
-		r.recognized = o.recognized
-		r.usedSource = o.usedSource
-		r.transcript = sim.Transcript()
+		test(incident{sim, o.job, o})
 	})
-	return r
 }
 
 func (in incident) play(steps []step) problem {
@@ -73,6 +80,9 @@ func (in incident) play(steps []step) problem {
 		return problem{summary: "the advice does not end after the next tick"}
 	}
 
+	if rows := in.operator.falselyCompleted; len(rows) > 0 {
+		return problem{"a command reported rows that the handler had not done", rows}
+	}
 	if in.sim.Shell("status report --check").Code != 0 {
 		return problem{summary: "the job is unhealthy, but no command is printed"}
 	}

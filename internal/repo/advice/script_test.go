@@ -70,6 +70,7 @@ type fault struct {
 	effect          effect
 	place           place
 	sparesFirstTick bool // written as "+"; a backfill then fails at its second tick
+	onlyHour        int  // if set, the other ticks are healthy; scripts have no word for it
 }
 
 type effect string
@@ -129,7 +130,7 @@ func parseStep(t *testing.T, word string) step {
 	}
 
 	age, _ := strconv.Atoi(digit) // 0 if the step has no age
-	return step{action, age, fault{effect(effectName), place(placeName), sparesFirstTick}}
+	return step{action, age, fault{effect: effect(effectName), place: place(placeName), sparesFirstTick: sparesFirstTick}}
 }
 
 func (s script) String() string {

@@ -3,6 +3,7 @@ package advice
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -22,6 +23,7 @@ const (
 	upstreamFirst                 // the upstream job must complete the tick
 	leavesGap                     // the edit has abandoned ticks
 	isOptional                    // the preceding command is not for this handler
+	isDone                        // the preceding tick needs no more runs
 )
 
 // phrases has all the wording that the operator depends on. Each phrase needs a case in testdata/cases.txt,
@@ -44,6 +46,9 @@ var phrases = map[string]meaning{
 	"` only if":            isOptional,
 
 	"import has not completed": upstreamFirst,
+
+	"UTC was completed": isDone,
+	"UTC was covered":   isDone,
 }
 
 // A reader interprets solotick's output, and records the phrases that it recognizes.
@@ -61,6 +66,20 @@ func (r *reader) says(text string, meanings ...meaning) bool {
 		}
 	}
 	return found
+}
+
+// tickResult matches the start of a tick's result, and captures the tick's hour.
+var tickResult = regexp.MustCompile(`report tick \S+ (\d\d):\S+ UTC was \w+`)
+
+// completedHours returns the hours of the ticks that a text calls completed or covered.
+func (r *reader) completedHours(text string) (completed []int) {
+	for _, match := range tickResult.FindAllStringSubmatch(text, -1) {
+		if r.says(match[0], isDone) {
+			hour, _ := strconv.Atoi(match[1]) // the pattern matches only digits
+			completed = append(completed, hour)
+		}
+	}
+	return completed
 }
 
 // An instruction is a printed command.

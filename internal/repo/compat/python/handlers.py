@@ -94,3 +94,15 @@ def clears_its_output(event):
     if not solotick.current().cursor:
         open(os.environ["EFFECTS"], "w").close()
     pages(event)
+
+
+def hourly_pages(event):
+    """Takes a rule's event, so a file names the step that fails. The hour 04 has the steps 04/1 and 04/2."""
+    with open(os.environ["EFFECTS"] + ".failing") as failing:
+        event["do"] = failing.read()
+
+    def page(cursor):
+        step(event, f"{event['time'][11:13]}/{cursor or 1}")
+        return [], None if cursor else 2
+
+    return solotick.current().pages(page)
