@@ -103,7 +103,8 @@ const DefaultMaxBody = 1 << 20
 //
 // Never use Handler as Echo or Gin middleware, where it can commit a failed handler's write and
 // respond with 200. Wrap an [http.Handler] that writes its own error status. Mount the result
-// behind your authentication with echo.WrapHandler or gin.WrapH.
+// behind your authentication with echo.WrapHandler or gin.WrapH. Both drop the router's path
+// parameters, so copy the service in the repository's integration/samples/accounts.
 //
 // Every request needs a token. Handler reports failures with these status codes:
 //

@@ -37,6 +37,9 @@ import (
 // with a map, because a struct omits zero values. Put the mark in the map, and the row's key in
 // Where. Pass the row count to Check as a [database/sql/driver.RowsAffected].
 //
+// With Model, GORM saves associations and runs hooks even if the guard matches no row. Use GORM's
+// Table method instead, or return Check's error from a Transaction.
+//
 // # MySQL
 //
 // On MySQL, Column guards an UPDATE if you follow three rules. They are tested on MySQL 9.6
