@@ -44,7 +44,8 @@ func TestReleasedLinksResolve(t *testing.T) {
 			alert-bypasses-the-lock alert-closed alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
 			alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-off alert-overdue alert-recovered
 			alert-skipped-items alert-still-paused alert-test lock-table-outage pause-or-stop-a-job repair-a-lock rerun-a-tick
-			restore-the-table unblock-a-job web-ui`,
+			restore-the-table the-lock-has-no-progress unblock-a-job web-ui`,
+		"alerts.md":        "add-or-restore-an-email-subscription",
 		"architecture.md":  "lock-item",
 		"commands.md":      "",
 		"concepts.md":      "health",
@@ -63,6 +64,7 @@ func TestReleasedLinksResolve(t *testing.T) {
 		"moves.md":         "record-work-done-without-the-lock",
 		"platform.md":      "permissions upgrade",
 		"recipes.md":       "daily-weekly-and-hourly-jobs",
+		"repairs.md":       "repair-a-lock",
 		"template.md":      "named-jobs",
 		"testing.md":       "unit-tests",
 		"verify.md":        "",
