@@ -25,7 +25,7 @@ func lambdaConfig(cfg aws.Config) aws.Config {
 func simulatorConfig(cfg aws.Config) aws.Config {
 	retryer := retry.NewStandard(func(o *retry.StandardOptions) {
 		o.MaxAttempts = simulatorAttempts
-		o.RateLimiter = ratelimit.None // concurrent checks would exhaust the SDK's retry budget
+		o.RateLimiter = ratelimit.None // a large stack would exhaust the SDK's retry budget
 	})
 	return withQuotaRetries(cfg, retryer, cfg.RetryMaxAttempts)
 }

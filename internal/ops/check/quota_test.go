@@ -150,7 +150,7 @@ func TestHealthyStackPassesWithinQuotas(t *testing.T) {
 
 		control := quota{perSecond: 15}     // Lambda's documented quota
 		invocations := quota{perSecond: 10} // a new account's concurrency, if a run takes a second
-		simulator := quota{perSecond: 10}   // an assumption
+		simulator := quota{perSecond: 2}    // a low guess, because AWS publishes no rate
 		cfg := cannedConfig(func(path string) cannedResponse {
 			switch {
 			case strings.HasSuffix(path, "/invocations"):

@@ -54,7 +54,7 @@ type ScannedTrigger struct {
 func Scan(ctx context.Context, cfg aws.Config, functions []*discovery.Function) []Scanned {
 	services := Clients(cfg, dynamodb.NewFromConfig(cfg))
 	current := currentLayer(ctx, cfg, functions)
-	observer := sync.OnceValue(func() observerState { return readObserver(ctx, cfg) })
+	observer := sync.OnceValue(func() observerState { return readObserver(ctx, services.config) })
 	// Omit a healthy $LATEST if only the function's aliases are scheduled.
 	listed := slices.DeleteFunc(slices.Clone(functions), func(f *discovery.Function) bool {
 		isAlias := func(other *discovery.Function) bool { return other != f && other.Name == f.Name }
@@ -65,9 +65,9 @@ func Scan(ctx context.Context, cfg aws.Config, functions []*discovery.Function) 
 		problems := slices.Concat(
 			f.Problems(),
 			PolicyProblems(ctx, services, f),
-			observerProblems(ctx, cfg, f, observer),
+			observerProblems(ctx, services.config, f, observer),
 			oldLimitProblems(f, current, observer),
-			destinationProblems(ctx, cfg, f),
+			destinationProblems(ctx, services.config, f),
 			lockProblems(ctx, services.DynamoDB, f, &unreadable),
 		)
 		verified, problems := verifyWrapper(ctx, services.DynamoDB, f, problems)
@@ -207,5 +207,6 @@ func PolicyProblems(ctx context.Context, services Services, f *discovery.Functio
 	if f.Config.Name != "" {
 		remedy = "a custom " + trigger.NameVariable + " needs a custom policy"
 	}
+	remedy += "; if it is attached, check the role's permissions boundary and Deny statements"
 	return []discovery.Problem{{Code: "policy", Text: "role " + lastPart(f.Role) + " cannot take the lock, so every run fails: " + remedy}}
 }

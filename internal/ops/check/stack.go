@@ -66,7 +66,7 @@ type Services struct {
 		DescribeAlarms(context.Context, *cloudwatch.DescribeAlarmsInput, ...func(*cloudwatch.Options)) (*cloudwatch.DescribeAlarmsOutput, error)
 	}
 
-	config aws.Config // for the Lambda requests about an adopted function's observer
+	config aws.Config // for other Lambda requests, which share the pacing of the client above
 }
 
 // Clients returns SDK clients for cfg. The db argument is the client for the lock table.
@@ -80,7 +80,7 @@ func Clients(cfg aws.Config, db *dynamodb.Client) Services {
 
 	return Services{
 		DynamoDB:  db,
-		IAM:       iam.NewFromConfig(simulatorConfig(cfg)),
+		IAM:       newQueuedSimulator(iam.NewFromConfig(simulatorConfig(cfg))),
 		Lambda:    functions,
 		Scheduler: scheduler.NewFromConfig(cfg),
 		Rules:     eventbridge.NewFromConfig(cfg),
