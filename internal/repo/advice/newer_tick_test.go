@@ -144,11 +144,9 @@ func TestRunReportsWorkThatNewerTickLeaves(t *testing.T) {
 }
 
 func TestForcedRunPrecedesFirstInterval(t *testing.T) {
-	kind := jobKinds["items"]
-	kind.spec = `{"expectedInterval":"1h"}`
 	for name, f := range map[string]fault{"first tick finishes": {}, "first tick leaves work": {effect: quits}} {
 		t.Run(name, func(t *testing.T) {
-			withJob(t, kind, func(in incident) {
+			withJob(t, jobKinds["limited"], func(in incident) {
 				in.playSteps("miss miss tick!fail@in")
 				in.job.setFault(f)
 

@@ -20,11 +20,11 @@ func TestRunDoesDisplacedTickUnderReleasedLayer(t *testing.T) {
 	const lock = "report" // the default name has the Region, in which the two emulators differ
 	program := build(t)
 	s := simulation.New(t, simulation.Options{Manual: true})
-	s.Deploy(&simulation.Function{Name: "function", Schedule: simulation.Hourly, Variables: []string{"SOLOTICK_NAME=" + lock}})
+	s.Deploy(&simulation.Function{Name: "function", Schedule: simulation.Hourly, Variables: []string{"SOLOTICK_LOCK_NAME=" + lock}})
 
 	j := newPythonJob(t, "hourly_pages")
 	j.db = s.DB
-	j.env = map[string]string{"SOLOTICK_LOCK_TABLE": installation.Name, "SOLOTICK_NAME": lock}
+	j.env = map[string]string{"SOLOTICK_LOCK_TABLE": installation.Name, "SOLOTICK_LOCK_NAME": lock}
 	s.Account.Cloud.Lambda = j.deploy(buildLayer(t, falseCompletionRelease, checkOut(t, falseCompletionRelease))).Service
 	server := httptest.NewServer(s.Account)
 	defer server.Close()
