@@ -8,8 +8,8 @@ import (
 	"gorm.io/gorm"
 )
 
-// In an operation, use your library only through one of these functions. A query on db itself is
-// never rolled back, and can deadlock the pool.
+// Copy the function for your library, and use only its result in an operation. A query on db itself
+// is never rolled back, and can deadlock the pool.
 
 // BindGORM returns a session that uses an operation's transaction. Do not call its Begin or Commit.
 func BindGORM(ctx context.Context, db *gorm.DB, tx *sql.Tx) *gorm.DB {
@@ -20,6 +20,8 @@ func BindGORM(ctx context.Context, db *gorm.DB, tx *sql.Tx) *gorm.DB {
 
 // BindSQLX wraps an operation's transaction. The result does not know the driver's placeholders, so
 // its NamedExec and Rebind do not work. Write $1, or build the query with db.BindNamed.
+//
+// Create db with sqlx.NewDb(pool, "pgx"), where pool is the result of [Open].
 func BindSQLX(db *sqlx.DB, tx *sql.Tx) *sqlx.Tx {
 	return &sqlx.Tx{Tx: tx, Mapper: db.Mapper}
 }
