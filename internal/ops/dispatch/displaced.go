@@ -17,6 +17,7 @@ import (
 
 const (
 	coveredNote     = "was covered by a newer tick"
+	otherRunNote    = "was completed by another run"
 	upstreamGapNote = "is completed, but has a gap that `status` shows"
 )
 
@@ -25,6 +26,20 @@ func (r Ran) Displaced() bool { return r.remedy.id != "" }
 
 // Token returns the value of --resume that forces a displaced tick, and does not repeat the newer tick's work.
 func (r Ran) Token() string { return r.remedy.String() }
+
+// ResultFor returns the result of a later tick of the same range, if this run has done that tick's work too. The
+// function would reject that tick, and the advice to force it would repeat the work.
+func (r Ran) ResultFor(j catalog.Job, tick time.Time) (_ Ran, done bool) {
+	if !r.Done() || r.newer.IsZero() || tick.After(r.newer) {
+		return Ran{}, false
+	}
+
+	later := Ran{Job: r.Job, Tick: tick, Outcome: r.Outcome, note: r.note}
+	if sameTick(j, tick, r.newer) {
+		later.note = otherRunNote
+	}
+	return later, true
+}
 
 // checkCompletion corrects the result of a successful, unforced run if the function ran a newer tick. The requested
 // interval starts at since, and before is the job's state before the run.
@@ -51,6 +66,7 @@ func checkCompletion(ctx context.Context, c *operator.Client, r RunRequest, befo
 		covered = c.InPeriod(ctx, j, ran.Tick, actual)
 	}
 
+	ran.newer = actual
 	switch {
 	case covered:
 		r.Warn(health.CoverageCaveat)

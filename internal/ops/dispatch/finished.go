@@ -2,8 +2,11 @@ package dispatch
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -28,8 +31,8 @@ func (b *Backfill) finished(ctx context.Context, s control.State, since, tick ti
 			return upstreamGapNote
 		}
 	case b.precedesFirstInterval(s, tick):
-	case b.sameTick(tick, s.Tick), b.sameTick(tick, b.token.unfinished):
-		return "was completed by another run"
+	case b.sameTick(tick, s.Tick), b.sameTick(tick, b.token.unfinished), b.completedInHistory(ctx, tick):
+		return otherRunNote
 	case b.Job.CatchesUp(), b.client.InPeriod(ctx, b.Job, tick, b.token.unfinished):
 		return coveredNote
 	}
@@ -48,6 +51,18 @@ func (b *Backfill) alreadyRerun(r *control.Rerun, tick time.Time) bool {
 	return r.Done && (own || awaited)
 }
 
+// completedInHistory reports whether a plain function has completed a tick that was open when the backfill started.
+func (b *Backfill) completedInHistory(ctx context.Context, tick time.Time) bool {
+	mayBeReset := b.token.done.IsZero() // the history outlives a deleted lock item
+	if b.Job.CatchesUp() || mayBeReset {
+		return false
+	}
+
+	// After an error, the tick runs as the operator has requested.
+	runs, _ := completedRuns(ctx, b.client, b.Job, history.Query{From: tick, To: operator.EndOfPrecision(tick)})
+	return slices.ContainsFunc(runs, func(r pastRun) bool { return b.sameTick(tick, r.Tick) })
+}
+
 // precedesFirstInterval reports whether the job has completed its first tick during the backfill, with work left and
 // an interval that starts after the given tick. The job's gap then shows only that work.
 func (b *Backfill) precedesFirstInterval(s control.State, tick time.Time) bool {
@@ -55,7 +70,8 @@ func (b *Backfill) precedesFirstInterval(s control.State, tick time.Time) bool {
 }
 
 // rememberUnfinished stores an unfinished tick in the token, unless the token has one that the backfill has not
-// passed. Any later delivery can finish that tick, and the lock item of a plain function keeps no record of that.
+// passed. Any later delivery can finish that tick, but a plain function's lock item shows only the last completed
+// tick, and its history can lag.
 func (b *Backfill) rememberUnfinished(current, unfinished time.Time) {
 	if !b.Job.CatchesUp() && b.token.unfinished.Before(current) {
 		b.token.unfinished = unfinished

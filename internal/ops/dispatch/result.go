@@ -38,6 +38,7 @@ type Ran struct {
 	raised   bool                 // the handler reported the error, so its process did not crash
 	note     string               // why the tick had no separate run
 	skipped  []events.SkippedItem // the items that the completed tick skipped
+	newer    time.Time            // the unfinished tick that the function ran instead, or zero
 	remedy   resumeToken          // set if the tick was displaced
 }
 

@@ -12,8 +12,10 @@ import (
 
 // InPeriod reports whether a later tick is a manual tick that precedes the due time after a tick. A plain function
 // then does the same work for both ticks. Without a readable history, only the current schedule decides.
+//
+// The result is false for a catch-up job, whose work depends on the run's interval.
 func (c *Client) InPeriod(ctx context.Context, j catalog.Job, tick, later time.Time) bool {
-	if !later.After(tick) {
+	if j.CatchesUp() || !later.After(tick) {
 		return false
 	}
 

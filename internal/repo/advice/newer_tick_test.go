@@ -167,6 +167,34 @@ func TestRunSaysThatNewerTickCoveredRequest(t *testing.T) {
 	}
 }
 
+func TestUnforcedRangeContinuesAfterCoveringTick(t *testing.T) {
+	afterSteps(t, jobKinds["pages"], "miss miss tick!fail@in miss", func(in incident) {
+		in.sim.Want(0, "run report --from 04:00", "05:00 UTC was covered", "06:00 UTC was completed")
+		in.wantWrites(1, hours{4, 7})
+	})
+}
+
+func TestResumedRangeSkipsTickThatLateDeliveryCompleted(t *testing.T) {
+	afterSteps(t, jobKinds["plain"], "miss miss", func(in incident) {
+		in.job.setFault(fault{effect: fails, place: beforeLoop})
+		out := in.sim.Want(1, forcedRange)
+		in.playSteps("dup tick")
+
+		in.sim.Want(0, in.lastCommand(out))
+		in.wantWrites(1, hours{4, 6})
+	})
+}
+
+func TestPrintedCommandSkipsTickThatWasRepaired(t *testing.T) {
+	withUncoveredTick(t, func(in incident) {
+		out := in.sim.Want(1, "run report --tick 04:00")
+		in.playSteps("force:1")
+
+		in.sim.Want(0, in.lastCommand(out))
+		in.wantWrites(1, hours{4, 5})
+	})
+}
+
 func TestManualTickCoversItsPeriod(t *testing.T) {
 	for _, flags := range []string{"--tick 05:00", "--from 04:00"} {
 		t.Run(flags, func(t *testing.T) {
