@@ -194,9 +194,10 @@ type tokens struct {
 // call records a transaction that was sent with a ClientRequestToken, so that a retry can
 // receive the same result.
 type call struct {
-	sum    [sha256.Size]byte // hash of the request
-	result func() error      // runs the transaction once; concurrent callers wait
-	at     time.Time         // when it succeeded
+	sum  [sha256.Size]byte // hash of the request
+	done chan struct{}     // closed when err is final
+	err  error
+	at   time.Time // when it succeeded
 }
 
 // once runs the do function, unless a request with the same token is in flight or has
@@ -210,37 +211,55 @@ func (t *tokens) once(token string, request any, do func() error) error {
 		return err
 	}
 	sum := sha256.Sum256(text)
-	t.mu.Lock()
-	c := t.byToken[token]
-	if c == nil {
-		c = &call{sum: sum}
-		c.result = sync.OnceValue(func() error { return t.finish(token, c, do()) })
-		if t.byToken == nil {
-			t.byToken = map[string]*call{}
-		}
-		t.byToken[token] = c
-	}
-	t.mu.Unlock()
+
+	c, isNew := t.start(token, sum)
 	if c.sum != sum {
 		return reject("IdempotentParameterMismatchException", "The provided client token was already used with a different request")
 	}
-	return c.result()
+	if !isNew {
+		<-c.done
+		return c.err
+	}
+
+	defer t.finish(token, c)
+	c.err = do()
+	return c.err
 }
 
-// finish records a call's result and returns err. Like DynamoDB, it remembers only
-// successful calls.
-func (t *tokens) finish(token string, c *call, err error) error {
+// errAborted remains the result of a call that panics.
+var errAborted = errors.New("the original request was aborted")
+
+// start returns the token's call. If the call is new, the caller must finish it.
+func (t *tokens) start(token string, sum [sha256.Size]byte) (c *call, isNew bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err != nil {
-		delete(t.byToken, token)
-		return err
+	if earlier := t.byToken[token]; earlier != nil {
+		return earlier, false
 	}
+
+	if t.byToken == nil {
+		t.byToken = map[string]*call{}
+	}
+	c = &call{sum: sum, done: make(chan struct{}), err: errAborted}
+	t.byToken[token] = c
+	return c, true
+}
+
+// finish passes a call's result to the requests that wait for it. Like DynamoDB, it remembers only
+// successful calls.
+func (t *tokens) finish(token string, c *call) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	close(c.done)
+	if c.err != nil {
+		delete(t.byToken, token)
+		return
+	}
+
 	c.at = time.Now()
 	t.order = append(t.order, token)
 	for len(t.order) > maxTokens || c.at.Sub(t.byToken[t.order[0]].at) > tokenLife {
 		delete(t.byToken, t.order[0])
 		t.order = t.order[1:]
 	}
-	return nil
 }
