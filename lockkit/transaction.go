@@ -108,6 +108,11 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 		return err
 	}
 
+	proxied := httpclient.ProxiedWriteOf(ctx)
+	if proxied != nil {
+		tx.pending, _ = proxied.Unresolved.(*pending)
+	}
+
 	var err error
 	for delay := backoff(0); ; {
 		err = l.try(ctx, &tx)
@@ -129,6 +134,9 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 
 	if err != nil && tx.pending != nil && tx.pending.responseLost {
 		err = fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
+		if proxied != nil {
+			proxied.Unresolved = tx.pending
+		}
 	}
 	return l.wrap(tx.operation, err)
 }
@@ -164,7 +172,7 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 		return fmt.Errorf("cannot retry: the first attempt was %s ago, and DynamoDB request tokens expire after 10 minutes", age.Round(time.Second))
 	}
 
-	err := l.send(ctx, tx, now)
+	err := l.send(httpclient.InFlight(ctx), tx, now)
 	cancelled, rejected := errors.AsType[*types.TransactionCanceledException](err)
 	switch {
 	case err == nil:

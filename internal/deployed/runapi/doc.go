@@ -30,5 +30,8 @@
 // again and forwarded. A write that cannot be fenced is rejected unless [Config.Unfenced]
 // lists it. Writes outside a run are rejected.
 //
+// Within a run, an SDK's retries of a PutItem, UpdateItem or DeleteItem apply once. If the client of
+// such a write or of a batch disconnects, only a request that was already sent to DynamoDB finishes.
+//
 // clients/README.md lists the limits of the API and the fence.
 package runapi

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/dynamojson"
+	"github.com/solotick/solotick/internal/base/httpclient"
 )
 
 // unfenceable lists the parameters and operations that cannot be fenced, because the fence
@@ -140,17 +141,22 @@ func (s *Server) write(r *http.Request, run *activeRun, operation string, body [
 	if region := s.otherRegion(r); region != "" {
 		return nil, notFenced("Region", fmt.Sprintf("%s in Region %s cannot be fenced by a lock in %s: use a condition on the fencing token", operation, region, s.upstream.Region))
 	}
-	// Stop retrying if the client disconnects.
+
+	// Stop waiting and retrying if the client disconnects. Otherwise, an abandoned write could overwrite
+	// the client's next write.
 	ctx, cancel := context.WithCancel(run.ctx)
 	defer cancel()
 	defer context.AfterFunc(r.Context(), cancel)()
+	ctx = httpclient.WithProxiedWrite(ctx, &httpclient.ProxiedWrite{InFlight: run.ctx})
+
 	switch operation {
 	case "TransactWriteItems":
 		return struct{}{}, run.transact(operation, "", body)
 	case "BatchWriteItem":
 		return run.batch(ctx, body)
 	case "PutItem", "UpdateItem", "DeleteItem":
-		return struct{}{}, run.single(ctx, operation, body)
+		key := retryKey(r.Header.Get(invocationIDHeader), operation, body)
+		return struct{}{}, run.retries.once(ctx, key, func(ctx context.Context) error { return run.single(ctx, operation, body) })
 	case "ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction":
 		return nil, notFenced(operation, "a PartiQL statement that writes cannot be fenced: use PutItem, UpdateItem, DeleteItem or TransactWriteItems")
 	default:

@@ -39,6 +39,19 @@ type fixture struct {
 
 func newFixture(t *testing.T, change ...func(*Config)) *fixture {
 	t.Helper()
+	w, cfg := newTables(t, change...)
+
+	var err error
+	if w.server, err = Listen(t.Context(), cfg); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = w.server.Close() })
+	return w
+}
+
+// newTables returns a fixture without a server, and the server's configuration.
+func newTables(t *testing.T, change ...func(*Config)) (*fixture, Config) {
+	t.Helper()
 	w := &fixture{T: t, db: locktest.New()}
 	for _, table := range []string{locks, data} {
 		if err := locktest.CreateTable(t.Context(), w.db.Client(), table, "pk", "sk"); err != nil {
@@ -53,11 +66,7 @@ func newFixture(t *testing.T, change ...func(*Config)) *fixture {
 	if w.locks, err = lockkit.New(cfg.Client, locks); err != nil {
 		t.Fatal(err)
 	}
-	if w.server, err = Listen(t.Context(), cfg); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = w.server.Close() })
-	return w
+	return w, cfg
 }
 
 // sdk returns a DynamoDB client for a path of the run API.

@@ -114,6 +114,7 @@ type activeRun struct {
 	tokens tokens
 	fenced atomic.Int64 // DynamoDB requests that reached the fence
 
+	retries    retries
 	rejections rejections
 	loop       loop
 	loopCtx    context.Context // like ctx, but also has the handler's deadline and cancellation

@@ -39,7 +39,7 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 		return err
 	}
 	out.Header.Set("Accept-Encoding", "identity") // prevents transparent decompression
-	for _, name := range []string{"X-Amz-Target", "Content-Type", "User-Agent", "X-Amz-User-Agent", "Accept-Encoding", "Amz-Sdk-Invocation-Id", "Amz-Sdk-Request"} {
+	for _, name := range []string{"X-Amz-Target", "Content-Type", "User-Agent", "X-Amz-User-Agent", "Accept-Encoding", invocationIDHeader, "Amz-Sdk-Request"} {
 		if v := r.Header.Get(name); v != "" {
 			out.Header.Set(name, v)
 		}
