@@ -82,6 +82,7 @@ declare const override: {
 /**
  * Returns the run in progress. Call it in the handler, once for each invocation. It throws a RunError
  * with the code NoRun if the invocation holds no lock, as in an HTTP request.
+ * After it has returned a newer run, an earlier run's commit, checkpoint and loops throw that error too.
  * @returns {Promise<Run>}
  */
 declare function current(): Promise<Run>;
