@@ -43,6 +43,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv("PAGES") != "" {
 		lambda.Start(processPage)
 	}
+	if os.Getenv("SELF_CALL") != "" {
+		startSelfCaller()
+	}
 	lambda.Start(function)
 }
 

@@ -160,11 +160,18 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	if !o.notesPrinted {
 		o.printNotes()
 	}
+
+	var calls selfCalls
 	printer := &logPrinter{out: o.Log, pending: map[string][]string{}}
-	o.OnLambdaEvent = printer.observe
+	o.OnLambdaEvent = func(e lambda.Event) {
+		printer.observe(e)
+		calls.observe(e)
+	}
+	o.OnInvokeCall = calls.record
 	o.Listen = "127.0.0.1:0"
 	o.Alone = true
 	o.RetryDelays = []time.Duration{0} // Lambda would wait minutes
+
 	p, runCtx, err := playground.Open(ctx, o.Options)
 	if err != nil {
 		return false, err
@@ -175,6 +182,11 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	if closeErr := p.Close(context.WithoutCancel(ctx)); err == nil {
 		err = closeErr
 	}
+
+	if calls.skipped() {
+		fmt.Fprintln(o.Log, skippedSelfCallWarning)
+	}
+
 	if runCtx.Err() != nil && !errors.Is(context.Cause(runCtx), context.Canceled) {
 		return false, context.Cause(runCtx)
 	}

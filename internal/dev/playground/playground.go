@@ -74,6 +74,9 @@ type Options struct {
 	// OnLambdaEvent and OnRequest, if set, are called after the board is updated.
 	OnLambdaEvent func(lambda.Event)
 	OnRequest     func(endpoint.Call)
+	// OnInvokeCall, if set, receives the request ID of each call of Lambda's Invoke, unless the solotick
+	// CLI made that call. It must be safe for concurrent use.
+	OnInvokeCall func(requestID string)
 	// Out receives the web UI's address and job status messages.
 	Out    io.Writer
 	Format Format

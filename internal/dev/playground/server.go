@@ -69,12 +69,22 @@ func (p *Playground) handler() http.Handler {
 			return
 		}
 		if cloud.Serves(r) {
-			p.account.ServeHTTP(w, r)
+			p.serveAccount(w, r)
 			return
 		}
 		ui.ServeHTTP(w, r)
 	})
 	return loopback.Guard(route)
+}
+
+// serveAccount serves a request for a service other than DynamoDB.
+func (p *Playground) serveAccount(w http.ResponseWriter, r *http.Request) {
+	p.account.ServeHTTP(w, r)
+
+	fromCLI := slices.Contains(strings.Fields(r.UserAgent()), "app/solotick")
+	if p.options.OnInvokeCall != nil && cloud.IsInvoke(r) && !fromCLI {
+		p.options.OnInvokeCall(w.Header().Get("X-Amzn-Requestid"))
+	}
 }
 
 // do performs a web UI action.

@@ -56,6 +56,11 @@ func Serves(r *http.Request) bool {
 	return r.Header.Get("X-Amz-Target") != "" || strings.HasPrefix(r.URL.Path, invokePrefix) || strings.HasPrefix(r.URL.Path, schedulePrefix) || signatureOf(r).service != ""
 }
 
+// IsInvoke reports whether r calls Lambda's Invoke.
+func IsInvoke(r *http.Request) bool {
+	return strings.HasPrefix(r.URL.Path, invokePrefix) && strings.HasSuffix(r.URL.Path, "/invocations")
+}
+
 // maxBody limits a request body, in bytes. It exceeds the limits of all emulated services.
 const maxBody = 16 << 20
 
@@ -74,7 +79,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.Profile.forward(w, r, body)
 		return
 	}
-	if strings.HasPrefix(r.URL.Path, invokePrefix) && strings.HasSuffix(r.URL.Path, "/invocations") {
+	if IsInvoke(r) {
 		a.invoke(w, r, body)
 		return
 	}
