@@ -111,6 +111,46 @@ func resumes[C any](t *testing.T, want, last C) {
 	})
 }
 
+// pagingKey is like guregu/dynamo's PagingKey.
+type pagingKey map[string]types.AttributeValue
+
+// decodingKey reads the JSON that encoding/json writes for a string attribute.
+type decodingKey map[string]types.AttributeValue
+
+func (k *decodingKey) UnmarshalJSON(data []byte) error {
+	var stored struct{ ID types.AttributeValueMemberS }
+	err := json.Unmarshal(data, &stored)
+	*k = decodingKey{"id": &stored.ID}
+	return err
+}
+
+// decodes checks the cursor that a page function receives for a stored text.
+func decodes[C any](t *testing.T, stored string, want C) {
+	t.Helper()
+	singletontest.Test(t, func(w *singletontest.World) {
+		tick := singletontest.At(time.Now())
+		w.Deliver(pagedJob, storing(stored), tick)
+
+		var got, last C
+		e := w.Deliver(pagedJob, paged(0, func(c C) C { got = c; return last }), tick)
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s with cursor %#v, want %#v", e, got, want)
+		}
+	})
+}
+
+func TestPagesAcceptsNamedKeyMap(t *testing.T) {
+	key := pagingKey{"id": &types.AttributeValueMemberS{Value: "a"}}
+	resumes(t, key, nil)
+	decodes(t, `{"id":{"S":"a"}}`, key)
+}
+
+func TestPagesKeepsEncodingOfKeyMapWithDecoder(t *testing.T) {
+	key := decodingKey{"id": &types.AttributeValueMemberS{Value: "a"}}
+	resumes(t, key, nil)
+	decodes(t, `{"id":{"Value":"a"}}`, key)
+}
+
 func TestPagesCursorTypes(t *testing.T) {
 	key := lockkit.Item{"id": &types.AttributeValueMemberB{Value: []byte{0, 255}}, "n": &types.AttributeValueMemberN{Value: "12345678901234567890123"}}
 	type totals struct {

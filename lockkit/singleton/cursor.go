@@ -139,11 +139,18 @@ func decodeCursor[C any](text string) (cursor C, err error) {
 	return cursor, err
 }
 
-// jsonTarget converts a *map[string]types.AttributeValue to a *Key, which supports JSON. It
-// returns any other value unchanged.
+// jsonTarget converts a pointer to a DynamoDB key of any map type to a *Key, which supports JSON. It
+// returns any other value unchanged. A type with its own encoder or decoder keeps it, because stored
+// cursors have that format.
 func jsonTarget(cursor any) any {
-	if key, ok := cursor.(*map[string]types.AttributeValue); ok {
-		return (*Key)(key)
+	switch cursor.(type) {
+	case json.Marshaler, json.Unmarshaler, encoding.TextMarshaler:
+		return cursor
+	}
+
+	v, key := reflect.ValueOf(cursor), reflect.TypeFor[*Key]()
+	if v.CanConvert(key) {
+		return v.Convert(key).Interface()
 	}
 	return cursor
 }

@@ -29,6 +29,9 @@ import (
 // returns [ErrInvalidCursor] for a cursor that JSON would alter, before writing its page. The JSON may have
 // 4,096 bytes, whatever MaxCursor is.
 //
+// Another library's key map, such as guregu/dynamo's PagingKey, also works as the whole cursor. In a
+// struct's field, convert it to a Key.
+//
 // Pages yields when there is no time for two more pages, judging by the run's slowest page. Set
 // FinishWithin in the job's spec to continue immediately. Pages does not yield in a run without a
 // tick, which cannot store its cursor.
