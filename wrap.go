@@ -46,7 +46,8 @@ import (
 //
 // If the handler panics, Wrap releases the lock, and Lambda reports the handler's stack trace.
 // Middleware around Wrap receives the panic's value without that trace, so put an error reporter such
-// as Sentry inside Wrap.
+// as Sentry inside Wrap. The reporter must panic again after it recovers. Otherwise, as with
+// `defer sentry.Recover()`, the handler succeeds and its tick completes.
 //
 // With the installation, the lock uses the function's own Region and role, even if the program
 // changes AWS_REGION or the access keys with [os.Setenv].
