@@ -14,7 +14,8 @@ cached_run = functools.cache(solotick.current)
 
 
 def add(key: str) -> list[solotick.Write]:
-    return [{"Update": {"TableName": "bills", "Key": {"id": {"S": key}}, "UpdateExpression": "ADD written :one", "ExpressionAttributeValues": {":one": {"N": "1"}}}}]
+    increment = {"UpdateExpression": "ADD written :one", "ExpressionAttributeValues": {":one": {"N": "1"}}}
+    return [{"Update": {"TableName": "bills", "Key": {"id": {"S": key}}, **increment}}]
 
 
 def late_write() -> list[solotick.Write]:
