@@ -34,7 +34,7 @@ func TestRunDoesTickThatNewerTickDisplaces(t *testing.T) {
 	const both = "solotick run Job --from 2025-01-01T04:00:00Z --to 2025-01-01T05:00:00Z"
 	for name, repair := range map[string]string{
 		"forced":          both + " --force --yes",
-		"printed command": "! " + both + ` 2>errors && eval "$(tail -n 1 errors) --yes"`,
+		"printed command": "! " + both + ` --yes 2>errors && eval "$(tail -n 1 errors)"`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

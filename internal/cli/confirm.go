@@ -64,7 +64,12 @@ func forcedEffect(j catalog.Job, resumes bool, ticks int, f runFlags) (effect st
 		}
 		cautions = []string{"a tick that completed with work left resumes at its position: to repeat its earlier pages too, add --restart"}
 	}
+
 	effect = " and repeats any completed work"
+	if f.resume != "" {
+		effect = " and continues an earlier command, whose finished work it skips"
+	}
+
 	switch {
 	case f.resend:
 		effect += ". Items get new idempotency keys, so APIs repeat their effects too"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -21,6 +22,11 @@ func (b *Backfill) finished(ctx context.Context, s control.State, since, tick ti
 	completedAtStart := !tick.After(b.token.done)
 	stillOpen := tick.After(s.Tick)
 	if completedAtStart || stillOpen {
+		return ""
+	}
+
+	// The backfill may already have replaced the record of the rerun that it found.
+	if b.mayHaveCleared(s.Rerun, tick) || b.mayHaveCleared(b.Unfinished, tick) {
 		return ""
 	}
 
@@ -49,6 +55,11 @@ func (b *Backfill) alreadyRerun(r *control.Rerun, tick time.Time) bool {
 	// Another command repeats a rerun without a checkpoint under a new ID.
 	awaited := r.Tick.Equal(b.token.unfinished) && b.sameFlags(r)
 	return r.Done && (own || awaited)
+}
+
+// mayHaveCleared reports whether r is an unfinished rerun of a tick, whose handler may have cleared the tick's output.
+func (b *Backfill) mayHaveCleared(r *control.Rerun, tick time.Time) bool {
+	return r != nil && !r.Done && !itemloop.IsRetry(r.ID) && b.sameTick(tick, r.Tick)
 }
 
 // completedInHistory reports whether a plain function has completed a tick that was open when the backfill started.

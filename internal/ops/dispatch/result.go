@@ -128,7 +128,7 @@ func (r Ran) Text(zone *time.Location) string {
 	if len(r.skipped) > 0 {
 		text += " It " + show.Skipped(r.skipped) + "."
 	}
-	if r.Response != nil && !r.followed {
+	if r.Response != nil && !r.followed && !r.Displaced() {
 		text += " It returned " + show.Short(show.CleanJSON(r.Response), 300) + "." // --json prints the full value.
 	}
 	if res.Outcome == singleton.Paused {

@@ -54,7 +54,7 @@ func TestUnforcedRunPrintsCommandForMissingWork(t *testing.T) {
 				in.wantAbsent(in.sim.Shell("why report --at 04:00"), "UTC was completed")
 
 				for range 2 { // a repeated command does nothing
-					in.sim.Want(0, in.lastCommand(out))
+					in.wantAbsent(in.sim.Want(0, in.lastCommand(out)), "repeats any")
 					in.wantWrites(1, hours{2, 6})
 				}
 			})
@@ -109,11 +109,7 @@ func TestResumedRangeRunsNewerTickThatWasSkipped(t *testing.T) {
 		in.playSteps("tick")
 
 		in.sim.Want(0, in.lastCommand(out))
-		for _, r := range (hours{4, 5}).rows() {
-			if !in.job.store.snapshot().isPublished(r) {
-				in.sim.Errorf("row %d is missing", r)
-			}
-		}
+		in.wantRows(hours{4, 5})
 	})
 }
 
@@ -183,6 +179,26 @@ func TestResumedRangeSkipsTickThatLateDeliveryCompleted(t *testing.T) {
 		in.sim.Want(0, in.lastCommand(out))
 		in.wantWrites(1, hours{4, 6})
 	})
+}
+
+// Another command's rerun clears the output of 05:00, and fails. The resumed range discards that rerun.
+func TestResumedRangeRestoresTickThatRerunCleared(t *testing.T) {
+	for _, steps := range []string{"dup force!fail@before", "dup tick force:1!fail@before", "dup tick force:1!fail@in"} {
+		t.Run(steps, func(t *testing.T) {
+			afterSteps(t, jobKinds["plain-items"], "miss miss", func(in incident) {
+				in.job.setFault(fault{effect: fails, place: beforeLoop})
+				out := in.sim.Want(1, forcedRange)
+				in.playSteps(steps)
+
+				in.job.setFault(fault{effect: fails, place: beforeLoop, onlyHour: 5})
+				out = in.sim.Want(1, in.lastCommand(out))
+
+				in.job.setFault(fault{})
+				in.sim.Want(0, in.lastCommand(out))
+				in.wantRows(hours{4, 5})
+			})
+		})
+	}
 }
 
 func TestPrintedCommandSkipsTickThatWasRepaired(t *testing.T) {

@@ -52,6 +52,17 @@ func (in incident) wantWrites(want int, ticks hours) {
 	}
 }
 
+// wantRows checks that the ticks' rows are in both forms of the job's output.
+func (in incident) wantRows(ticks hours) {
+	in.sim.Helper()
+	data := in.job.store.snapshot()
+	for _, r := range ticks.rows() {
+		if !data.table[r] || !data.isPublished(r) {
+			in.sim.Errorf("row %d is missing", r)
+		}
+	}
+}
+
 // wantNoAdvice checks that a report has no command for the operator, after the observer has received all events.
 func (in incident) wantNoAdvice(line string) {
 	in.sim.Helper()
