@@ -20,11 +20,12 @@ function nextCall() {
  * Records the result of a call of current().
  * @param {Run} run
  * @param {number} call
- * @param {{token: number, held?: object}} info the wrapper's response
+ * @param {{token: number, tick?: string, held?: object}} info the wrapper's response
  */
 function record(run, call, info) {
   // A token alone neither identifies nor orders leases, because each trigger and partition has its own lock.
-  const lease = JSON.stringify([info.token, info.held]);
+  // One lease can also span a resumed tick and the next tick, which are separate runs.
+  const lease = JSON.stringify([info.token, info.held, info.tick]);
   leases.set(run, lease);
 
   if (call > latest.call) latest = { call, lease, runs: lease === latest.lease ? latest.runs : [] };
@@ -32,7 +33,7 @@ function record(run, call, info) {
 }
 
 /**
- * Reports whether a later call of current() has returned a run with another lease.
+ * Reports whether a later call of current() has returned a run with another lease or tick.
  * @param {Run} run
  */
 function hasEnded(run) {

@@ -103,10 +103,13 @@ print(pool.submit(older.commit).exception().code)`
 })();`
 )
 
-// overtakingWrapper holds its first response to /run, which has the token 5, during two requests for /step.
-// The next response describes another lock's lease.
-func overtakingWrapper(nextToken int) http.HandlerFunc {
-	const info = `{"tick": null, "since": null, "cursor": null, "token": %d, "held": {"ConditionCheck": {"Key": {"pk": {"S": %q}}}}}`
+func runInfo(lock string, token, hour int) string {
+	const info = `{"tick": "2026-12-01T%02d:00:00Z", "since": null, "cursor": null, "token": %d, "held": {"ConditionCheck": {"Key": {"pk": {"S": %q}}}}}`
+	return fmt.Sprintf(info, hour, token, lock)
+}
+
+// overtakingWrapper holds its first response to /run during two requests for /step.
+func overtakingWrapper(first, next string) http.HandlerFunc {
 	var called atomic.Bool
 	step := make(chan struct{})
 
@@ -117,7 +120,7 @@ func overtakingWrapper(nextToken int) http.HandlerFunc {
 		case r.URL.Path != "/run":
 			io.WriteString(w, "{}")
 		case called.Swap(true):
-			fmt.Fprintf(w, info, nextToken, "second")
+			io.WriteString(w, next)
 		default:
 			for range 2 {
 				select {
@@ -125,7 +128,7 @@ func overtakingWrapper(nextToken int) http.HandlerFunc {
 				case <-r.Context().Done():
 				}
 			}
-			fmt.Fprintf(w, info, 5, "first")
+			io.WriteString(w, first)
 		}
 	}
 }
@@ -133,14 +136,19 @@ func overtakingWrapper(nextToken int) http.HandlerFunc {
 func TestClientOrdersRunsByTheirRequests(t *testing.T) {
 	t.Parallel()
 	forEachClient(t, func(j *clientJob) {
-		for _, nextToken := range []int{4, 5, 6} {
-			wrapper := httptest.NewServer(overtakingWrapper(nextToken))
+		for name, next := range map[string]string{
+			"lower token":            runInfo("b", 4, 1),
+			"same token":             runInfo("b", 5, 1),
+			"higher token":           runInfo("b", 6, 1),
+			"next tick of one lease": runInfo("a", 5, 2),
+		} {
+			wrapper := httptest.NewServer(overtakingWrapper(runInfo("a", 5, 1), next))
 			j.Cleanup(wrapper.Close)
 
 			cmd := exec.CommandContext(j.Context(), j.language.interpreter, j.pick("-c", "-e"), j.pick(overtakenPython, overtakenNode))
 			cmd.Env = append([]string{"SOLOTICK_RUN=" + wrapper.URL}, j.layer...)
 			if out, err := cmd.CombinedOutput(); err != nil || string(out) != "NoRun\n" {
-				j.Errorf("token %d: got %q (%v), want NoRun", nextToken, out, err)
+				j.Errorf("%s: got %q (%v), want NoRun", name, out, err)
 			}
 		}
 	})

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import os
 import threading
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
@@ -22,6 +23,12 @@ class Leases:
         self._latest_call = 0  # the newest call that has returned
         self._latest_lease: object = None
 
+        if hasattr(os, "register_at_fork"):  # a child must not inherit a lock that another thread holds
+            os.register_at_fork(after_in_child=self._replace_lock)
+
+    def _replace_lock(self) -> None:
+        self._lock = threading.RLock()
+
     def next_call(self) -> int:
         """Numbers a call of current(). Call it before the request, because an ended run's response can arrive last."""
         with self._lock:
@@ -30,7 +37,8 @@ class Leases:
     def record(self, run: Run, call: int, info: Mapping[str, Any]) -> None:
         """Records the result of a call of current(), given the wrapper's response."""
         # A token alone neither identifies nor orders leases, because each trigger and partition has its own lock.
-        lease = (info["token"], info.get("held"))
+        # One lease can also span a resumed tick and the next tick, which are separate runs.
+        lease = (info["token"], info.get("held"), info.get("tick"))
 
         with self._lock:
             self._leases[run] = lease
@@ -39,7 +47,7 @@ class Leases:
                 self._latest_lease = lease
 
     def has_ended(self, run: Run) -> bool:
-        """Reports whether a later call of current() has returned a run with another lease."""
+        """Reports whether a later call of current() has returned a run with another lease or tick."""
         with self._lock:
             return run in self._leases and self._leases[run] != self._latest_lease
 
