@@ -10,9 +10,9 @@ export async function handler() {
   await finishAll(users.map((user) => sendReminder(user, `${due}/${user}`)));
 }
 
-/** @param {Promise<unknown>[]} tasks */
-async function finishAll(tasks) {
-  const results = await Promise.allSettled(tasks);
+/** @param {Promise<unknown>[]} promises */
+async function finishAll(promises) {
+  const results = await Promise.allSettled(promises);
   const failed = results.find((result) => result.status === "rejected");
   if (failed) throw failed.reason;
 }

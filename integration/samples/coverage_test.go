@@ -19,6 +19,7 @@ var withoutSequence = []string{
 
 	// These handlers send a message to each current user.
 	"docs/jobs.md#email-and-apis",
+	"examples/node/concurrent.mjs",
 	"examples/node/scan.mjs",
 	"examples/node/tenants.mjs",
 	"examples/node/tokens.mjs",

@@ -10,7 +10,8 @@ import (
 )
 
 const skippedSelfCallWarning = `Warning: the function invoked itself, but that call was skipped as a duplicate, so its work was not done. ` +
-	`In that call, remove the event's "tick" field, or add any field if the event has no "tick".`
+	`In that call, remove the event's "tick" field, or add any field if the event has no "tick". ` +
+	`Use the InvocationType "Event", because a synchronous call can wait for its caller's lock.`
 
 // selfCalls detects that a function's call to itself was skipped as a duplicate. It is safe for
 // concurrent use. An invocation can end before its call is recorded.
