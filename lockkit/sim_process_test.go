@@ -37,6 +37,7 @@ type simProcess struct {
 	inFlight        map[string]int     // requests in flight, by lease
 	burst           int                // requests since burstAt
 	burstAt         time.Duration
+	retryAt         time.Duration // when the last conflict may be retried, or 0 after the next request
 	done            chan struct{} // closed when its goroutine has returned
 }
 
@@ -135,6 +136,23 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 		return nil, a.err
 	}
 	return a.response(req), nil
+}
+
+// minConflictPause is the lock's shortest pause after a conflict, less a margin for a fast clock.
+const minConflictPause = 4 * time.Millisecond
+
+// countRequest adds a request to burst, unless it follows a conflict and a pause. The lock retries conflicts at a fixed
+// pace, so their number grows with the lease. Callers hold mu.
+func (p *simProcess) countRequest(now time.Duration) {
+	if now-p.burstAt > p.w.plan.Lease {
+		p.burst = 0
+		p.burstAt = now
+	}
+
+	if p.retryAt == 0 || now < p.retryAt {
+		p.burst++
+	}
+	p.retryAt = 0
 }
 
 // writing counts a lease's request as in flight until the returned function is called.

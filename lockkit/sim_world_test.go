@@ -72,10 +72,8 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 		}
 	}
 	w.ledger.sent(p.id, r.operation, r.Key["pk"].S, r.version(), r.owner())
-	if w.now()-p.burstAt > w.plan.Lease {
-		p.burst, p.burstAt = 0, w.now()
-	}
-	if p.burst++; w.ledger.exceedsRequestLimit(p.id, p.burst) {
+	p.countRequest(w.now())
+	if w.ledger.exceedsRequestLimit(p.id, p.burst) {
 		// Kill the process, because virtual time cannot advance while it is in a busy loop.
 		p.freeze(dead)
 	}
@@ -113,6 +111,9 @@ func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault 
 	if fault.kind != noFault {
 		p.disturbedAt = w.now()
 		p.faulty--
+	}
+	if a.Type == "TransactionConflictException" {
+		p.retryAt = w.now() + minConflictPause
 	}
 	if a.err == nil {
 		version := ""
