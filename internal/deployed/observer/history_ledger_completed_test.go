@@ -7,32 +7,40 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// The tick of 2m3s is the late delivery of the pause's last minute, unless that minute has its own run.
+// The operator resumes a pause that has already expired. The tick of 2m3s is the late delivery of 1m0s.
 func TestLateTickAfterPauseCompletesItsMinute(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		rejected, completed time.Duration
-		want                []string
-	}{
-		"late delivery":         {completed: 123 * second},
-		"after a longer pause":  {completed: 183 * second, want: []string{"1m0s paused"}},
-		"after a rejected tick": {rejected: 90 * second, completed: 123 * second, want: []string{"1m0s paused"}},
-		"usual delivery":        {completed: 178 * second, want: []string{"1m0s paused"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inMonitoring(t, func(f *stepped) {
-				until(-30 * second)
-				j := f.adopt("rate(1 minute)")
-				f.fire(j, 58*second, nil)
+	inMonitoring(t, func(f *stepped) {
+		until(-30 * second)
+		j := f.adopt("rate(1 minute)")
+		resume := f.pause(j, 20*second)
+		f.fire(j, 58*second, nil)
 
-				f.pause(j, c.completed-70*second)
-				if c.rejected > 0 {
-					f.fire(j, c.rejected, nil)
-				}
-				f.fire(j, c.completed, nil)
+		until(90 * second)
+		resume()
+		f.fire(j, 123*second, nil)
 
-				f.wantMissed(j, c.want...)
-			})
+		until(5 * minute)
+		f.wantMissed(j)
+	})
+}
+
+// After the slow delivery of 45s, the tick of 2m5s resembles a late delivery of 1m0s.
+func TestRejectedTickStaysListedAfterSlowDelivery(t *testing.T) {
+	t.Parallel()
+	for _, copies := range []int{0, 1} {
+		inMonitoring(t, func(f *stepped) {
+			until(-30 * second)
+			j := f.adopt("rate(1 minute)")
+			f.fire(j, 45*second, nil)
+
+			f.pause(j, minute)
+			f.Copies = func(events.Detail) int { return copies }
+			f.fire(j, 65*second, nil)
+			f.Copies = nil
+			f.fire(j, 125*second, nil)
+
+			f.wantMissed(j, "1m0s paused")
 		})
 	}
 }
