@@ -27,6 +27,9 @@ func (r Ran) Displaced() bool { return r.remedy.id != "" }
 // Token returns the value of --resume that forces a displaced tick, and does not repeat the newer tick's work.
 func (r Ran) Token() string { return r.remedy.String() }
 
+// DiscardsRerun reports whether forcing the displaced tick would discard another command's unfinished rerun.
+func (r Ran) DiscardsRerun() bool { return r.discards }
+
 // ResultFor returns the result of a later tick of the same range, if this run has done that tick's work too. The
 // function would reject that tick, and the advice to force it would repeat the work.
 func (r Ran) ResultFor(j catalog.Job, tick time.Time) (_ Ran, done bool) {
@@ -78,6 +81,7 @@ func checkCompletion(ctx context.Context, c *operator.Client, r RunRequest, befo
 		ran.note = "was not run, because the job completed its unfinished tick " + show.Moment(actual, operator.Zone(j)) + " instead"
 		ran.followed = false
 		ran.remedy = resumeToken{id: newRerunID(ran.Tick), done: before.Tick, unfinished: actual}
+		ran.discards = before.Rerun != nil && !before.Rerun.Done
 	}
 	return ran
 }

@@ -25,8 +25,7 @@ func (b *Backfill) finished(ctx context.Context, s control.State, since, tick ti
 		return ""
 	}
 
-	// The backfill may already have replaced the record of the rerun that it found.
-	if b.mayHaveCleared(s.Rerun, tick) || b.mayHaveCleared(b.Unfinished, tick) {
+	if b.mayHaveCleared(s.Rerun, tick) || b.sameTick(tick, b.token.cleared) {
 		return ""
 	}
 
@@ -60,6 +59,25 @@ func (b *Backfill) alreadyRerun(r *control.Rerun, tick time.Time) bool {
 // mayHaveCleared reports whether r is an unfinished rerun of a tick, whose handler may have cleared the tick's output.
 func (b *Backfill) mayHaveCleared(r *control.Rerun, tick time.Time) bool {
 	return r != nil && !r.Done && !itemloop.IsRetry(r.ID) && b.sameTick(tick, r.Tick)
+}
+
+// rememberCleared stores a later tick in the token while another command's rerun of that tick is unfinished. The rerun
+// of the current tick replaces that record. The token holds one such tick, until the backfill has passed it.
+func (b *Backfill) rememberCleared(current time.Time, r *control.Rerun) {
+	if r == nil || itemloop.IsRetry(r.ID) {
+		return
+	}
+
+	if b.token.cleared.Before(current) || (r.Done && b.sameTick(b.token.cleared, r.Tick)) {
+		b.token.cleared = time.Time{}
+	}
+
+	for _, tick := range b.Ticks {
+		mayBeSkipped := tick.After(current) && tick.After(b.token.done)
+		if b.token.cleared.IsZero() && mayBeSkipped && b.mayHaveCleared(r, tick) {
+			b.token.cleared = tick
+		}
+	}
 }
 
 // completedInHistory reports whether a plain function has completed a tick that was open when the backfill started.

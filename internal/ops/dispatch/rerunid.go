@@ -44,32 +44,39 @@ type resumeToken struct {
 	done time.Time
 	// unfinished is a tick whose run or rerun was unfinished, or zero. It is not repeated if another run finishes it.
 	unfinished time.Time
+	// cleared is a tick whose output another command's failed rerun may have cleared, or zero. It runs even if it is completed.
+	cleared time.Time
 }
 
-// String returns ID.DONE or ID.DONE_UNFINISHED.
+// String returns ID.DONE_UNFINISHED_CLEARED, without trailing zero times after DONE.
 func (t resumeToken) String() string {
 	text := t.id + "." + formatTokenTime(t.done)
-	if !t.unfinished.IsZero() {
+	if !t.unfinished.IsZero() || !t.cleared.IsZero() {
 		text += "_" + formatTokenTime(t.unfinished)
+	}
+	if !t.cleared.IsZero() {
+		text += "_" + formatTokenTime(t.cleared)
 	}
 	return text
 }
 
 func parseResumeToken(text string) (resumeToken, error) {
+	invalid := fmt.Errorf("invalid --resume %s: must be the value that an interrupted command printed", show.Quote(text))
 	dot := strings.LastIndexByte(text, '.')
-	validID := dot >= 1 && dot <= maxRerunID && utf8.ValidString(text)
-
-	doneText, unfinishedText, found := strings.Cut(text[dot+1:], "_")
-	if !found {
-		unfinishedText = "0"
+	if dot < 1 || dot > maxRerunID || !utf8.ValidString(text) {
+		return resumeToken{}, invalid
 	}
-	done, validDone := parseTokenTime(doneText)
-	unfinished, validUnfinished := parseTokenTime(unfinishedText)
 
-	if !validID || !validDone || !validUnfinished {
-		return resumeToken{}, fmt.Errorf("invalid --resume %s: must be the value that an interrupted command printed", show.Quote(text))
+	var times [3]time.Time
+	for i, field := range strings.SplitN(text[dot+1:], "_", len(times)) {
+		t, valid := parseTokenTime(field)
+		if !valid {
+			return resumeToken{}, invalid
+		}
+		times[i] = t
 	}
-	return resumeToken{id: text[:dot], done: done, unfinished: unfinished}, nil
+
+	return resumeToken{id: text[:dot], done: times[0], unfinished: times[1], cleared: times[2]}, nil
 }
 
 // formatTokenTime returns Unix milliseconds in base 36, or "0" for the zero time.

@@ -19,8 +19,8 @@ func TestReleasedResumeTokenKeepsItsMeaning(t *testing.T) {
 	}
 }
 
-func TestResumeTokenRejectsInvalidUnfinishedTick(t *testing.T) {
-	for _, text := range []string{"a.1_", "a._1", "a.1_-1", "a.1_2_3"} {
+func TestResumeTokenRejectsInvalidSuffix(t *testing.T) {
+	for _, text := range []string{"a.1_", "a._1", "a.1_-1", "a.1_2_", "a.1_2_3_4"} {
 		if token, err := parseResumeToken(text); err == nil {
 			t.Errorf("%s was accepted as %+v", text, token)
 		}
@@ -28,9 +28,10 @@ func TestResumeTokenRejectsInvalidUnfinishedTick(t *testing.T) {
 }
 
 func FuzzResumeTokenRoundTrip(f *testing.F) {
-	f.Add(int64(1767322800000), int64(0), int64(0))
-	f.Add(int64(1), int64(1767322800123), int64(1767326400000))
-	f.Fuzz(func(t *testing.T, firstMS, doneMS, unfinishedMS int64) {
+	f.Add(int64(1767322800000), int64(0), int64(0), int64(0))
+	f.Add(int64(1), int64(0), int64(0), int64(1767326400000))
+	f.Add(int64(1), int64(1767322800123), int64(1767326400000), int64(0))
+	f.Fuzz(func(t *testing.T, firstMS, doneMS, unfinishedMS, clearedMS int64) {
 		const limit = 1 << 45
 		first := time.UnixMilli(firstMS&(limit-1) + 1).UTC()
 		want := resumeToken{id: newRerunID(first)}
@@ -40,6 +41,10 @@ func FuzzResumeTokenRoundTrip(f *testing.F) {
 		if unfinishedMS &= limit - 1; unfinishedMS > 0 {
 			want.unfinished = time.UnixMilli(unfinishedMS).UTC()
 		}
+		if clearedMS &= limit - 1; clearedMS > 0 {
+			want.cleared = time.UnixMilli(clearedMS).UTC()
+		}
+
 		got, err := parseResumeToken(want.String())
 		if at, known := firstTickOf(got.id); err != nil || got != want || !known || !at.Equal(first) {
 			t.Errorf("%s: %+v with first tick %s, %v", want, got, at, err)

@@ -40,6 +40,7 @@ type Ran struct {
 	skipped  []events.SkippedItem // the items that the completed tick skipped
 	newer    time.Time            // the unfinished tick that the function ran instead, or zero
 	remedy   resumeToken          // set if the tick was displaced
+	discards bool                 // the remedy would discard an unfinished rerun
 }
 
 // Done reports whether the run completed.

@@ -190,8 +190,10 @@ func TestResumedRangeRestoresTickThatRerunCleared(t *testing.T) {
 				out := in.sim.Want(1, forcedRange)
 				in.playSteps(steps)
 
-				in.job.setFault(fault{effect: fails, place: beforeLoop, onlyHour: 5})
-				out = in.sim.Want(1, in.lastCommand(out))
+				for _, hour := range []int{4, 5} {
+					in.job.setFault(fault{effect: fails, place: beforeLoop, onlyHour: hour})
+					out = in.sim.Want(1, in.lastCommand(out))
+				}
 
 				in.job.setFault(fault{})
 				in.sim.Want(0, in.lastCommand(out))
@@ -199,6 +201,30 @@ func TestResumedRangeRestoresTickThatRerunCleared(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestResumedRangeSkipsRerunThatItWaitedFor(t *testing.T) {
+	afterSteps(t, jobKinds["plain-items"], "miss miss", func(in incident) {
+		in.job.setFault(fault{effect: fails, place: beforeLoop, onlyHour: 5})
+		out := in.sim.Want(1, forcedRange)
+		in.playSteps("dup")
+
+		in.job.setFault(fault{effect: yields, onlyHour: 5})
+		in.sim.Go(func() { in.sim.Shell("run report --tick 05:00 --force --yes") })
+		in.sim.Pass(time.Second)
+		in.sim.Want(0, in.lastCommand(out))
+
+		in.sim.Settle()
+		in.wantWrites(2, hours{5, 5}) // the late delivery and the other command
+	})
+}
+
+// The operator's --yes was for an unforced command, which discards nothing.
+func TestPrintedCommandAsksBeforeDiscardingRerun(t *testing.T) {
+	afterSteps(t, jobKinds["plain-items"], "force!fail@before "+twoFailures, func(in incident) {
+		out := in.sim.Want(1, "run report --from 04:00 --yes", "--force --resume")
+		in.wantAbsent(out, "--yes")
+	})
 }
 
 func TestPrintedCommandSkipsTickThatWasRepaired(t *testing.T) {
