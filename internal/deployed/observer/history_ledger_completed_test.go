@@ -45,6 +45,25 @@ func TestRejectedTickStaysListedAfterSlowDelivery(t *testing.T) {
 	}
 }
 
+func TestRejectedTickStaysListedIfOnlyCheckSawPause(t *testing.T) {
+	t.Parallel()
+	inMonitoring(t, func(f *stepped) {
+		until(-30 * second)
+		j := f.adopt("rate(1 minute)")
+		f.fire(j, 45*second, nil)
+
+		f.Copies = func(events.Detail) int { return 0 }
+		resume := f.pause(j, 0)
+		f.check()
+		f.fire(j, 65*second, nil)
+		resume()
+		f.Copies = nil
+		f.fire(j, 125*second, nil)
+
+		f.wantMissed(j, "1m0s paused")
+	})
+}
+
 // A rerun from a direct invocation has no interval start, just like a job's first run.
 func TestDirectRerunIsNotFirstCompletion(t *testing.T) {
 	t.Parallel()
