@@ -61,7 +61,7 @@ func (b *Backfill) mayHaveCleared(r *control.Rerun, tick time.Time) bool {
 	return r != nil && !r.Done && !itemloop.IsRetry(r.ID) && b.sameTick(tick, r.Tick)
 }
 
-// rememberCleared stores a later tick in the token while another command's rerun of that tick is unfinished. The rerun
+// rememberCleared stores a remaining tick in the token while another command's rerun of that tick is unfinished. The rerun
 // of the current tick replaces that record. The token holds one such tick, until the backfill has passed it.
 func (b *Backfill) rememberCleared(current time.Time, r *control.Rerun) {
 	if r == nil || itemloop.IsRetry(r.ID) {
@@ -72,9 +72,13 @@ func (b *Backfill) rememberCleared(current time.Time, r *control.Rerun) {
 		b.token.cleared = time.Time{}
 	}
 
+	if r.ID == b.token.id || !b.token.cleared.IsZero() {
+		return
+	}
+
 	for _, tick := range b.Ticks {
-		mayBeSkipped := tick.After(current) && tick.After(b.token.done)
-		if b.token.cleared.IsZero() && mayBeSkipped && b.mayHaveCleared(r, tick) {
+		mayBeSkipped := !tick.Before(current) && tick.After(b.token.done)
+		if mayBeSkipped && b.mayHaveCleared(r, tick) {
 			b.token.cleared = tick
 		}
 	}

@@ -203,6 +203,23 @@ func TestResumedRangeRestoresTickThatRerunCleared(t *testing.T) {
 	}
 }
 
+func TestResumedRangeRestoresClearedTickAfterUnrelatedRerun(t *testing.T) {
+	afterSteps(t, jobKinds["plain-items"], "miss miss", func(in incident) {
+		lastTickFails := fault{effect: fails, place: beforeLoop, onlyHour: 5}
+		in.job.setFault(lastTickFails)
+		out := in.sim.Want(1, forcedRange)
+		in.playSteps("dup force!fail@before")
+
+		in.job.setFault(lastTickFails)
+		out = in.sim.Want(1, in.lastCommand(out))
+		in.job.setFault(fault{})
+		in.sim.Want(0, "run report --tick 03:00 --force --yes")
+
+		in.sim.Want(0, in.lastCommand(out))
+		in.wantRows(hours{4, 5})
+	})
+}
+
 func TestResumedRangeSkipsRerunThatItWaitedFor(t *testing.T) {
 	afterSteps(t, jobKinds["plain-items"], "miss miss", func(in incident) {
 		in.job.setFault(fault{effect: fails, place: beforeLoop, onlyHour: 5})
