@@ -13,8 +13,8 @@ import (
 
 // DeploymentProps configures [NewDeployment].
 type DeploymentProps struct {
-	// Jobs needs at least one job, with a Spec and either Code or Function. Leave Locks and Bus
-	// unset.
+	// Jobs needs at least one job, with a Spec and one of Entry, Code and Function. Leave Locks
+	// and Bus unset.
 	Jobs []SingletonJobProps
 	// Topic receives the alerts; see [MonitoringProps.Topic]. The default is a new topic.
 	Topic awssns.ITopic

@@ -16,6 +16,9 @@ func BuildProgram(pkg string, architecture awslambda.Architecture) (dir string, 
 
 var ObserverProgram = observerProgram.pkg
 
+// BuildEntry exposes buildEntry.
+var BuildEntry = buildEntry
+
 // ReleaseMismatches exposes releaseMismatches.
 var ReleaseMismatches = releaseMismatches
 

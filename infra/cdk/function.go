@@ -20,10 +20,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// FunctionProps configures [NewFunction]. Code and Timeout are required.
+// FunctionProps configures [NewFunction]. Timeout and either Entry or Code are required.
 type FunctionProps struct {
 	Description string
-	Code        string        // directory that contains the bootstrap executable
+	Entry       string        // directory of a main package; see [SingletonJobProps.Entry]
+	Code        string        // directory that contains a bootstrap executable that you built
 	Timeout     time.Duration // must be a whole number of seconds
 	MemoryMB    int           // defaults to job.DefaultMemoryMB
 	Environment map[string]string
@@ -51,7 +52,7 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 		return nil, err
 	}
 	if props == nil {
-		return nil, errors.New("cdk: NewFunction: props must not be nil: set at least Code and Timeout")
+		return nil, errors.New("cdk: NewFunction: props must not be nil: set at least Entry and Timeout")
 	}
 
 	p := *props
@@ -62,7 +63,13 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 	if p.MemoryMB != 0 && (p.MemoryMB < job.MinMemoryMB || p.MemoryMB > job.MaxMemoryMB) {
 		return nil, fmt.Errorf("cdk: NewFunction %q: invalid MemoryMB %d: must be between %d and %d", id, p.MemoryMB, job.MinMemoryMB, job.MaxMemoryMB)
 	}
-	if err := checkExecutable(p.Code, "bootstrap", p.Architecture); err != nil {
+	if (p.Entry == "") == (p.Code == "") {
+		return nil, fmt.Errorf("cdk: NewFunction %q: exactly one of Entry and Code must be set", id)
+	}
+	if err = checkCode(p.Entry, p.Code, p.Architecture); err == nil {
+		p.Code, err = buildEntry(p.Entry, p.Code, p.Architecture)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("cdk: NewFunction %q: %w", id, err)
 	}
 

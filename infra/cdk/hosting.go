@@ -18,7 +18,7 @@ import (
 // Hosting holds settings for functions and their supporting resources. Jobs can share one
 // value. The zero value is suitable for production.
 type Hosting struct {
-	Architecture awslambda.Architecture // defaults to the executable's architecture, or arm64 for a script
+	Architecture awslambda.Architecture // defaults to the architecture of the executable in Code, or else to arm64
 	Tracing      bool                   // enables AWS X-Ray
 	LogRetention awslogs.RetentionDays  // defaults to three months
 	// EncryptionKey encrypts queues, log groups and environment variables. The default is AWS

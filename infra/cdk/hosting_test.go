@@ -132,7 +132,7 @@ func TestNewFunctionRejectsInvalidProps(t *testing.T) {
 		"props":                 nil,
 		"Timeout 0s":            {Code: w.code},
 		"has no file bootstrap": {Code: t.TempDir(), Timeout: spec.Timeout},
-		`Code ""`:               {Timeout: spec.Timeout},
+		"one of Entry and Code": {Timeout: spec.Timeout},
 		"MemoryMB 1: must be between 128 and 10240": {Code: w.code, Timeout: spec.Timeout, MemoryMB: 1},
 		"etryAttempts": {Code: w.code, Timeout: spec.Timeout, Retries: 3},
 	} {

@@ -43,7 +43,7 @@ func TestLockGuideFunction(t *testing.T) {
 		t.Fatal(err)
 	}
 	function := readme.Build(t, "../..", string(source))
-	resources := synthesizeLockGuide(t, function)
+	resources := synthesizeLockGuide(t)
 
 	// Each table gets its logical ID as its name.
 	db := dynamotest.New()
@@ -110,26 +110,16 @@ func TestLockGuideFunction(t *testing.T) {
 }
 
 // synthesizeLockGuide runs the guide's CDK app, and returns its resources by logical ID.
-func synthesizeLockGuide(t *testing.T, function string) map[string]guideResource {
+func synthesizeLockGuide(t *testing.T) map[string]guideResource {
 	t.Helper()
-	project := t.TempDir()
-	code := filepath.Join(project, "dist", "credit")
-	if err := os.MkdirAll(code, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Link(function, filepath.Join(code, "bootstrap")); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Chmod(function, 0o755); err != nil { // as the guide's commands do
-		t.Fatal(err)
-	}
+	assembly := t.TempDir()
 	app := exec.CommandContext(t.Context(), readme.Build(t, "..", readme.Block(t, lockGuide, "file: infra/main.go")))
-	app.Dir = project
-	app.Env = append(os.Environ(), "CDK_OUTDIR=cdk.out")
+	app.Dir = "../../examples/go-job" // has the directory credit
+	app.Env = append(os.Environ(), "CDK_OUTDIR="+assembly)
 	if out, err := app.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	text, err := os.ReadFile(filepath.Join(project, "cdk.out", "shop.template.json"))
+	text, err := os.ReadFile(filepath.Join(assembly, "shop.template.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
@@ -20,6 +19,18 @@ import (
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/version"
 )
+
+// checkCode validates a function's Entry or Code. It builds nothing.
+func checkCode(entry, code string, architecture awslambda.Architecture) error {
+	if entry == "" {
+		return checkExecutable(code, "bootstrap", architecture)
+	}
+	if info, err := os.Stat(entry); err != nil || !info.IsDir() {
+		absolute, _ := filepath.Abs(entry)
+		return fmt.Errorf("invalid Entry %q: %s is not a directory; name the directory of a main package, relative to the directory in which the CDK app runs", entry, absolute)
+	}
+	return nil
+}
 
 // checkExecutable rejects an executable that would deploy but fail to start.
 func checkExecutable(dir, name string, architecture awslambda.Architecture) error {
@@ -54,9 +65,9 @@ func checkExecutable(dir, name string, architecture awslambda.Architecture) erro
 var goarch = map[string]string{"arm64": "arm64", "x86_64": "amd64"}
 
 // architectureOf returns the architecture of the bootstrap in a directory. It returns arm64
-// for scripts and invalid files.
+// for scripts and invalid files, and if dir is empty.
 func architectureOf(dir string) awslambda.Architecture {
-	if built, err := bootstrap.Architecture(filepath.Join(dir, "bootstrap")); err == nil && built == "amd64" {
+	if built, err := bootstrap.Architecture(filepath.Join(dir, "bootstrap")); dir != "" && err == nil && built == "amd64" {
 		return awslambda.Architecture_X86_64()
 	}
 	return awslambda.Architecture_ARM_64()
@@ -72,15 +83,47 @@ var (
 )
 
 // buildProgram builds p for Lambda and returns the output directory. It uses the version that
-// the CDK app's module requires. Builds are reproducible, so unchanged source causes no
-// deployment.
+// the CDK app's module requires.
 func buildProgram(p program, architecture awslambda.Architecture) (dir string, err error) {
-	arch := goarch[*architecture.Name()]
 	module := synthModule()
+	dir, err = p.build(module, architecture)
+	if err != nil {
+		return "", fmt.Errorf("cannot build %s in %s: %w\nRun `go mod tidy` in that directory. Alternatively, build with GOOS=linux GOARCH=%s, name the executable %s and pass its directory as Code", p.pkg, module, err, goarch[*architecture.Name()], p.file)
+	}
+	return dir, nil
+}
+
+// buildEntry returns the directory of a function's executable. If entry is set, it builds that
+// package in the package's own module.
+//
+// It also builds for `cdk ls` and `cdk destroy`, which do not need the executable. Those commands
+// rewrite cdk.out, from which a pipeline may deploy afterwards.
+func buildEntry(entry, code string, architecture awslambda.Architecture) (dir string, err error) {
+	if entry == "" {
+		return code, nil
+	}
+	source, err := filepath.Abs(entry)
+	if err != nil {
+		return "", err
+	}
+	dir, err = program{".", "bootstrap"}.build(source, architecture)
+	if err != nil {
+		return "", fmt.Errorf("cannot build Entry %q in %s: %w", entry, source, err)
+	}
+	if _, err := buildinfo.ReadFile(filepath.Join(dir, "bootstrap")); err != nil { // Go wrote an archive
+		return "", fmt.Errorf("invalid Entry %q: %s is not a main package; name the directory of the function's main.go", entry, source)
+	}
+	return dir, nil
+}
+
+// build runs the Go compiler in the directory source, and returns the output directory. Builds are
+// reproducible, so unchanged source causes no deployment.
+func (p program) build(source string, architecture awslambda.Architecture) (dir string, err error) {
+	arch := goarch[*architecture.Name()]
 
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("cannot find a cache directory in which to build %s: %w", p.pkg, err)
+		return "", fmt.Errorf("no cache directory: %w", err)
 	}
 	cache = filepath.Join(cache, "solotick", "lambda")
 	if err := os.MkdirAll(cache, 0o755); err != nil {
@@ -96,13 +139,13 @@ func buildProgram(p program, architecture awslambda.Architecture) (dir string, e
 
 	built := filepath.Join(scratch, p.file)
 	build := exec.CommandContext(context.Background(), "go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w -buildid=", "-o", built, p.pkg)
-	build.Dir = module
+	build.Dir = source
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	if output, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build %s in %s: %w\n%s\nRun `go mod tidy` in that directory. Alternatively, build with GOOS=linux GOARCH=%s, name the executable %s and pass its directory as Code", p.pkg, module, err, output, arch, p.file)
+		return "", fmt.Errorf("%w\n%s", err, output)
 	}
 
-	dir = filepath.Join(cache, fmt.Sprintf("%s-%s-%.4x", path.Base(p.pkg), arch, sha256.Sum256([]byte(module))))
+	dir = filepath.Join(cache, fmt.Sprintf("%s-%s-%.4x", filepath.Base(filepath.Join(source, p.pkg)), arch, sha256.Sum256([]byte(source))))
 	err = errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(built, 0o755)) // Lambda runs it as another user
 	if err != nil {
 		return "", err

@@ -25,8 +25,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// SingletonJobProps configures [NewSingletonJob]. Spec, Locks and either Code or Function are
-// required.
+// SingletonJobProps configures [NewSingletonJob]. Spec, Locks and one of Entry, Code and Function
+// are required.
 type SingletonJobProps struct {
 	// Spec holds the job's settings and must have a Schedule or After. Timeout defaults to the
 	// timeout of Function, or to job.DefaultTimeout. A job with FinishWithin also needs Bus,
@@ -34,9 +34,14 @@ type SingletonJobProps struct {
 	Spec  job.Spec
 	Locks *LockTable
 
-	// Code is a directory that contains the bootstrap executable.
+	// Entry is the directory of the job's main package, relative to the directory in which the CDK app
+	// runs. Each synthesis builds it with its own module, for Architecture and without cgo. Only the
+	// executable is deployed, so embed any other files.
+	Entry string
+	// Code is a directory that contains a bootstrap executable, for a job that needs other files or
+	// build flags. Rebuild it before each deployment, or the old code runs with the new settings.
 	Code string
-	// Function is an existing function to use instead of Code. It keeps its timeout, memory,
+	// Function is an existing function to use instead of Entry. It keeps its timeout, memory,
 	// role and log group. If Spec has a Timeout, the two must match. Metrics require JSON logs,
 	// which solotick.Start writes.
 	Function awslambda.Function
@@ -91,7 +96,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		return nil, err
 	}
 	if props == nil {
-		return nil, errors.New("cdk: NewSingletonJob: props must not be nil: set at least Spec, Locks, and either Code or Function")
+		return nil, errors.New("cdk: NewSingletonJob: props must not be nil: set at least Spec, Locks, and one of Entry, Code and Function")
 	}
 
 	p := *props
@@ -104,6 +109,10 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	}
 	if err := p.check(scope); err != nil {
 		return nil, err
+	}
+	p.Code, err = buildEntry(p.Entry, p.Code, p.Architecture)
+	if err != nil {
+		return nil, fmt.Errorf("cdk: job %q: %w", p.Spec.Name, err)
 	}
 
 	if p.Wrapper != nil {
@@ -230,10 +239,10 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 	problems = append(problems, p.checkWindow())
 
 	switch {
-	case (p.Code == "") == (p.Function == nil):
-		reject("exactly one of Code and Function must be set")
+	case p.Entry != "" && p.Code != "", (p.Entry+p.Code == "") == (p.Function == nil):
+		reject("exactly one of Entry, Code and Function must be set")
 	case p.Function == nil:
-		problems = append(problems, checkExecutable(p.Code, "bootstrap", p.Architecture))
+		problems = append(problems, checkCode(p.Entry, p.Code, p.Architecture))
 	case timeout(p.Function) != p.Spec.Timeout:
 		reject("function timeout %s must equal Spec.Timeout %s", timeout(p.Function), p.Spec.Timeout)
 	}

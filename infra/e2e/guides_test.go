@@ -137,9 +137,8 @@ func synthesizeGuides(t *testing.T) string {
 		noError(t, os.WriteFile(file, []byte(source), 0o600))
 	}
 
-	buildCredit, _, _ := strings.Cut(readme.Block(t, lockGuide, "commands: deploy"), "\nnpx ")
-	runScript(t, project, buildCredit)
-	runScript(t, project, readme.Block(t, deployGuide, "commands: build job"))
+	beforeCDK, _, _ := strings.Cut(readme.Block(t, lockGuide, "commands: deploy"), "\nnpx ")
+	runScript(t, project, beforeCDK)
 	runScript(t, project, "CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o dist/anylock/bootstrap ./anylock")
 	runScript(t, project, "go build ./localdb ./sweeper") // package readme runs these programs
 	runScript(t, project, "CDK_OUTDIR=cdk.out go run ./infra")
@@ -171,16 +170,23 @@ func guideFiles(t *testing.T) map[string]string {
 	shareSettings := strings.NewReplacer(settings, "jobs.Refill", "github.com/solotick/solotick/lockkit/singleton/job", "shop/jobs")
 	files["refill/main.go"] = shareSettings.Replace(files["refill/main.go"])
 	files["infra/main.go"] = strings.Replace(files["infra/main.go"], "app.Synth(", "addBilling(app)\napp.Synth(", 1)
+
+	if runtime.GOARCH == "amd64" { // the emulator runs functions on the local architecture
+		const hosting = "Hosting: cdk.Hosting{Architecture: awslambda.Architecture_X86_64()},\n"
+		forX86 := strings.NewReplacer("Entry:", hosting+"Entry:", "import (", `import ("github.com/aws/aws-cdk-go/awscdk/v2/awslambda"`)
+		for _, path := range []string{"infra/main.go", "infra/jobs.go"} {
+			files[path] = forX86.Replace(files[path])
+		}
+	}
 	return files
 }
 
-// runScript runs a guide's commands. It builds for the local architecture, on which the emulator
-// runs functions.
+// runScript runs a guide's commands.
 func runScript(t *testing.T, dir, script string) {
 	t.Helper()
 	clone, err := filepath.Abs(root)
 	noError(t, err)
-	script = strings.NewReplacer("CLONE", shell.Line(clone), "GOARCH=arm64", "GOARCH="+runtime.GOARCH).Replace(script)
+	script = strings.ReplaceAll(script, "CLONE", shell.Line(clone))
 
 	began := time.Now()
 	bash := exec.CommandContext(t.Context(), "bash", "-ec", script)
