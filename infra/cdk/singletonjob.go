@@ -154,6 +154,10 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		allowLongTimeout(p.Function)
 		j.Function = p.Function
 		j.Logs = p.FunctionLogs
+		j.Construct.Node().AddValidation(&validation{func() []string {
+			j.reportOtherTriggers()
+			return nil
+		}})
 	}
 	j.configurePublishedVersion()
 
