@@ -34,7 +34,8 @@ access key or Region.
 ` + aboutRepository + `
 
 EVENT is JSON, a file path, or the name of a sample event in ./events/testdata.
-Sample events and the default event have the job's most recent tick.
+Sample events and the default event have the job's most recent tick. With an
+EVENT, PACKAGE can be any Go Lambda function.
 
 --crash kills the job repeatedly, and exits with 1 if the job does not recover.
 It also warns if the job's partitions seem to lose or repeat work. Each trial
@@ -129,6 +130,7 @@ func (t *target) invokeLocal(cmd *cobra.Command, r *repository, name, event stri
 		r.project.Only = name
 	}
 	r.project.Timeout = f.timeout
+	r.project.Plain = event != "" && !f.crash
 	o, err := r.load(cmd.Context())
 	if err != nil {
 		return err

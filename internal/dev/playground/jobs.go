@@ -16,6 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/dev/project/schema"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -145,7 +146,9 @@ func (p *Playground) lambdaFunction(j *deployedJob) lambda.Function {
 	env := p.functionEnvironment()
 	delete(env, "AWS_REGION") // the Lambda emulator sets both Region variables itself
 	delete(env, "AWS_DEFAULT_REGION")
-	maps.Copy(env, j.Env)
+	for name, value := range j.Env {
+		env[name] = strings.ReplaceAll(value, schema.LockTable, p.Locks)
+	}
 	f := lambda.Function{
 		Name: j.function, Bootstrap: j.Bootstrap, Env: env, MemoryMB: j.Spec.MemoryMB, Timeout: j.Spec.Timeout,
 		MaxEnvironments: 4 + j.Spec.Partitions, Retries: j.Spec.Retries, RetryDelays: p.options.RetryDelays, MaxEventAge: j.Spec.MaxAge, AwaitDebugger: p.options.AwaitDebugger,

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/filelock"
 	"github.com/solotick/solotick/internal/version"
 )
@@ -64,11 +65,15 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		case l.canStart(binary):
 			p.wraps = l.links(binary, "Wrap")
 			changed = append(changed, p)
-		case first && p.named:
+		case first && p.named && !isLambdaFunction(binary):
 			return nil, fmt.Errorf("%s is not a job: it does not call solotick.Start or solotick.Wrap", p.name)
+		case first && p.named && !l.Plain:
+			return nil, fmt.Errorf("%s is a Lambda function, but not a job: to send it an event, run: %s EVENT", p.name, shell.Line("solotick", "invoke", p.dir))
+		case first && p.named:
+			jobs = append(jobs, l.plainFunction(p))
 		}
 	}
-	if first && changed == nil && !l.hasCommands {
+	if first && changed == nil && !l.hasCommands && !slices.ContainsFunc(jobs, func(p program) bool { return p.plain }) {
 		return nil, l.noJob()
 	}
 

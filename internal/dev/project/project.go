@@ -84,6 +84,8 @@ func (p *Project) Close() error {
 // Options configures [Load]. The zero value loads the Go jobs under the current directory.
 type Options struct {
 	Packages []string // `go list` patterns; the default is ./...
+	// Plain also accepts a Lambda function that is not a job, if Packages names it without a wildcard.
+	Plain bool
 	// PrebuiltDir replaces Packages with prebuilt binaries at <name>/bootstrap. A binary that gives
 	// no job description is named after its directory.
 	PrebuiltDir string
@@ -162,6 +164,7 @@ type program struct {
 	files       snapshot          // source files of a non-Go job
 	started     bool              // the binary could be started to read its job description
 	wraps       bool              // the binary contains solotick.Wrap
+	plain       bool              // a Lambda function that is not a job
 	description *describe.Program // nil if the program did not call Start
 	note        string            // message for the user
 	skipped     bool              // the note was set by skip
@@ -383,7 +386,7 @@ func (l *loader) validateSpec(p program) error {
 	spec.Lease = cmp.Or(l.Lease, spec.Lease, job.DefaultLease)
 	spec.Timeout = cmp.Or(spec.Timeout, job.DefaultTimeout)
 	*spec = spec.WithDefaults()
-	if err := spec.Validate(); err != nil {
+	if err := spec.Validate(); err != nil && !p.plain { // without a lease, any timeout is enough
 		return textfile.Errorf("%s: %w", p.name, err)
 	}
 	return nil

@@ -201,7 +201,7 @@ func (all *missingVariables) err(file string, tables []string) error {
 		case v.Kind == describe.Table && len(tables) == 0:
 			about += "; define the table with --schema FILE"
 		case v.Kind == describe.Table:
-			about += "; available: " + strings.Join(tables, ", ")
+			about += "; define the table with --schema FILE, or use one of: " + strings.Join(tables, ", ")
 		}
 		lines = append(lines, v.Name+"= # "+about)
 	}

@@ -121,8 +121,12 @@ func (t template) schema() (Schema, error) {
 		return Schema{}, err
 	}
 
+	locks := map[string]string{}
 	for _, f := range functions { // the playground creates its own lock table
-		delete(tables, resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]))
+		if id := resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]); id != "" {
+			locks[id] = LockTable
+			delete(tables, id)
+		}
 	}
 	names := tableNames(tables)
 
@@ -153,6 +157,11 @@ func (t template) schema() (Schema, error) {
 		return Schema{}, err
 	}
 
+	for id, f := range functions {
+		j, _ := t.job(id, f) // t.jobs reports any error
+		t.classifyVariables(&j, f, func(value any) string { return cmp.Or(locks[resourceID(value)], tableOf(value, tables, names)) })
+		s.Functions = append(s.Functions, Function{hash.ReplaceAllString(id, ""), j})
+	}
 	return s, nil
 }
 
