@@ -7,6 +7,7 @@ import (
 
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/repo/samples"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -16,9 +17,6 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 		if err := spec.Validate(); err != nil {
 			t.Errorf("%s: %v", spec.Name, err)
 		}
-		if spec.Schedule == "" || spec.Timeout == 0 || spec.ExpectedInterval == 0 {
-			t.Errorf("%s: schedule %q, timeout %v, want interval %v: deploying needs all three", spec.Name, spec.Schedule, spec.Timeout, spec.ExpectedInterval)
-		}
 		if _, err := os.Stat(spec.Name + "/main.go"); err != nil {
 			t.Errorf("%s: no directory named after the job: %v", spec.Name, err)
 		}
@@ -26,6 +24,14 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 			t.Errorf("%s is declared twice: two jobs with one name share a lock", spec.Name)
 		}
 		seen[spec.Name] = true
+	}
+}
+
+func TestSamplesStateTheirSettings(t *testing.T) {
+	for _, spec := range samples.Jobs() {
+		if err := spec.Validate(); err != nil || spec.Schedule == "" || spec.Timeout == 0 || spec.ExpectedInterval == 0 {
+			t.Errorf("%+v, %v: want a valid job with Schedule, Timeout and ExpectedInterval", spec, err)
+		}
 	}
 }
 
@@ -39,7 +45,7 @@ func TestJobFilesMatchStackSettings(t *testing.T) {
 
 func TestJobsReturnsACopy(t *testing.T) {
 	functions.Jobs()[0].Name = "changed"
-	if got := functions.Jobs()[0].Name; got != functions.OrderSweeper.Name {
+	if got := functions.Jobs()[0].Name; got == "changed" {
 		t.Errorf("Jobs returned the slice that the caller modified: %q", got)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/functions"
+	"github.com/solotick/solotick/internal/repo/samples"
 )
 
 // Lambda may initialize a function without invoking it, and may repeat a slow init. So a
@@ -24,7 +24,7 @@ func TestInitSendsNoRequests(t *testing.T) {
 	dir := t.TempDir()
 	// Use the Makefile's flags to share its build cache.
 	args := []string{"-C", "..", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w -buildid=", "-o", dir + "/", "./cmd/observer"}
-	for _, spec := range functions.Jobs() {
+	for _, spec := range samples.Jobs() {
 		args = append(args, "./functions/"+spec.Name)
 	}
 	build := exec.CommandContext(t.Context(), "go", args...)
@@ -33,8 +33,8 @@ func TestInitSendsNoRequests(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	built, err := os.ReadDir(dir)
-	if err != nil || len(built) != len(functions.Jobs())+1 {
-		t.Fatalf("built %d functions for %d jobs, error %v", len(built), len(functions.Jobs()), err)
+	if err != nil || len(built) != len(samples.Jobs())+1 {
+		t.Fatalf("built %d functions for %d jobs, error %v", len(built), len(samples.Jobs()), err)
 	}
 	for _, function := range built {
 		t.Run(function.Name(), func(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 var alarmDescription = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test --region REGION (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
 
 func TestAlarmsLinkToRunbook(t *testing.T) {
-	runbook, err := os.ReadFile("../../docs/operations.md")
+	runbook, err := os.ReadFile("docs/operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	perJob, err := os.ReadFile("../../docs/template.md")
+	perJob, err := os.ReadFile("docs/template.md")
 	if err != nil {
 		t.Fatal(err)
 	}

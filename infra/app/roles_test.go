@@ -14,7 +14,7 @@ var update = flag.Bool("update", false, "regenerate testdata/permissions.txt")
 
 // The golden file has one line per statement. Review any change as a permissions change.
 func TestRolePermissions(t *testing.T) {
-	const table = "testdata/permissions.txt"
+	const table = "infra/app/testdata/permissions.txt"
 	var lines []string
 	for _, r := range resources(t, devTemplate(t)) {
 		switch r.Type {

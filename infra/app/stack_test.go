@@ -18,13 +18,21 @@ import (
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/infra/app"
 	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/repo/samples"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
+// This is the stack that `cdk deploy` deploys, with any jobs that a user added.
 func TestTemplatePassesCDKValidation(t *testing.T) {
 	a := newApp(t, true)
-	if _, err := app.NewStack(a, "solotick-test", app.Props{Functions: stubFunctions(t, functions.Jobs())}); err != nil {
+	s, err := app.NewStack(a, "solotick-test", app.Props{Functions: stubFunctions(t, functions.Jobs())})
+	if err != nil {
 		t.Fatal(err)
+	}
+	for _, j := range functions.Jobs() {
+		if s.Node().TryFindChild(&j.Name) == nil {
+			t.Errorf("the stack lacks the job %s", j.Name)
+		}
 	}
 	a.Synth(nil)
 }
@@ -41,10 +49,10 @@ func TestStackDeploysEveryJob(t *testing.T) {
 		}
 	}
 	want := map[string]string{"checks solotick jobs for missed ticks": "rate(1 minute) ENABLED"}
-	for _, j := range functions.Jobs() {
+	for _, j := range samples.Jobs() {
 		want["ticks of the singleton job "+j.Name] = j.Schedule + " ENABLED"
 	}
-	if !maps.Equal(schedules, want) || functionCount != len(functions.Jobs())+1 {
+	if !maps.Equal(schedules, want) || functionCount != len(samples.Jobs())+1 {
 		t.Errorf("schedules %v, %d functions", schedules, functionCount)
 	}
 }
@@ -88,9 +96,9 @@ func TestTablesKeepLogicalIDsAndRetention(t *testing.T) {
 // No EventBridge rule may route the jobs' events to a job. Every run publishes events, so that job
 // would trigger itself in a loop.
 func TestJobEventsDoNotTriggerJobs(t *testing.T) {
-	samples, err := filepath.Glob("../../events/testdata/outbound/*.json")
-	if err != nil || len(samples) == 0 {
-		t.Fatal(samples, err)
+	files, err := filepath.Glob("events/testdata/outbound/*.json")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
 	}
 	all := resources(t, devTemplate(t))
 	rules := 0
@@ -99,7 +107,7 @@ func TestJobEventsDoNotTriggerJobs(t *testing.T) {
 			continue
 		}
 		rules++
-		for _, sample := range samples {
+		for _, sample := range files {
 			raw, err := os.ReadFile(sample)
 			if err != nil {
 				t.Fatal(err)
@@ -159,7 +167,7 @@ func TestManifestListsJobs(t *testing.T) {
 		}
 		output.Write(raw)
 	}
-	for _, j := range functions.Jobs() {
+	for _, j := range samples.Jobs() {
 		if !strings.Contains(output.String(), `\"Name\":\"`+j.Name+`\"`) {
 			t.Errorf("job %s is not in %s", j.Name, output.String())
 		}
@@ -195,6 +203,9 @@ func manyJobs(n int) []job.Spec {
 }
 
 func TestStackFitsTwentyJobs(t *testing.T) {
+	if usersFunctions() != nil {
+		t.Skip("the limit leaves no room for a user's resources; synthesis reports a full stack")
+	}
 	all := resources(t, template(t, stack(t, app.Props{Jobs: manyJobs(20)})))
 	if len(all) > 500 {
 		t.Errorf("the stack has %d resources, want at most 500", len(all))
@@ -204,7 +215,7 @@ func TestStackFitsTwentyJobs(t *testing.T) {
 
 // Two stages in one account use the same job names, so their metrics must be kept apart.
 func TestStagesShareNoMetric(t *testing.T) {
-	jobs := append(functions.Jobs(), manyJobs(1)...)
+	jobs := append(samples.Jobs(), manyJobs(1)...)
 	for _, id := range []string{"solotick-dev", "solotick-prod"} {
 		s, err := app.NewStack(newApp(t, false), id, app.Props{Functions: stubFunctions(t, jobs), Jobs: jobs})
 		if err != nil {
@@ -246,7 +257,7 @@ func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
 	if err := writeExecutable(filepath.Join(wrapper, "solotick"), []byte("#!/bin/sh\n")); err != nil {
 		t.Fatal(err)
 	}
-	text := template(t, stack(t, app.Props{Languages: &app.Languages{Wrapper: wrapper, Sources: "../../functions", MailFrom: "shop@example.com", MailTo: "team@example.com"}}))
+	text := template(t, stack(t, app.Props{Languages: &app.Languages{Wrapper: wrapper, Sources: "functions", MailFrom: "shop@example.com", MailTo: "team@example.com"}}))
 	read, err := schema.Read(text)
 	if err != nil {
 		t.Fatal(err)
@@ -274,7 +285,7 @@ func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
 func TestLanguageSamplesAreReadableInPrivateClone(t *testing.T) {
 	sources := t.TempDir()
 	err := errors.Join(
-		os.CopyFS(sources, os.DirFS("../../functions")),
+		os.CopyFS(sources, os.DirFS("functions")),
 		os.Chmod(filepath.Join(sources, "mail-digest", "digest.py"), 0o600),
 		writeExecutable(filepath.Join(sources, "solotick"), []byte("#!/bin/sh\n")),
 	)

@@ -2,8 +2,10 @@ package app_test
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"sync"
 	"testing"
 
@@ -11,25 +13,46 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/infra/app"
 	"github.com/solotick/solotick/internal/repo/awsenv"
+	"github.com/solotick/solotick/internal/repo/samples"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
 	awsenv.ClearLocal()
+	if err := os.Chdir("../.."); err != nil { // the CDK runs the app beside cdk.json
+		panic(err)
+	}
 	code := m.Run()
 	jsii.Close()
 	os.Exit(code)
 }
 
+// sampleID matches the logical IDs of the samples' resources, and their paths without separators.
+var sampleID = regexp.MustCompile(`^(Locks|Observer|Monitoring|Manifest|CheckRole|job\d|ordersweeper|nightlyreport|cacherefresh|maildigest|ordersexport|` +
+	`(Orders|Reports|Exports|Bus|Alarms)(Policy)?([0-9A-F]{8}|Resource)$)`)
+
+// usersFunctions returns the names of the functions that a user added to this clone.
+var usersFunctions = sync.OnceValue(func() (names []string) {
+	programs, _ := filepath.Glob("functions/*/main.go")
+	for _, path := range programs {
+		if samples.AddedByUser(filepath.ToSlash(path)) {
+			names = append(names, filepath.Base(filepath.Dir(path)))
+		}
+	}
+	return names
+})
+
+// isUsers reports whether a user added a resource. In a clone that has only the samples, the tests cover every resource.
+func isUsers(id string) bool { return usersFunctions() != nil && !sampleID.MatchString(id) }
+
 // stubFunctions returns a directory with a stub executable for every function.
 func stubFunctions(t *testing.T, jobs []job.Spec) string {
 	t.Helper()
 	dir := t.TempDir()
-	names := []string{"observer"}
+	names := append([]string{"observer"}, usersFunctions()...)
 	for _, j := range jobs {
 		names = append(names, j.Name)
 	}
@@ -47,7 +70,7 @@ func stubFunctions(t *testing.T, jobs []job.Spec) string {
 // context returns the context from cdk.json.
 func context(t *testing.T) *map[string]any {
 	t.Helper()
-	raw, err := os.ReadFile("../../cdk.json")
+	raw, err := os.ReadFile("cdk.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,9 +86,13 @@ func newApp(t *testing.T, validate bool) awscdk.App {
 	return awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), Context: context(t), BuiltinCloudFormationValidation: jsii.Bool(validate)})
 }
 
+// stack returns a stack whose jobs default to the samples.
 func stack(t *testing.T, props app.Props) awscdk.Stack {
 	t.Helper()
-	props.Functions = stubFunctions(t, append(props.Jobs, functions.Jobs()...))
+	if props.Jobs == nil {
+		props.Jobs = samples.Jobs()
+	}
+	props.Functions = stubFunctions(t, props.Jobs)
 	s, err := app.NewStack(newApp(t, false), "solotick-test", props)
 	if err != nil {
 		t.Fatal(err)
@@ -94,6 +121,7 @@ func resources(t *testing.T, template []byte) map[string]resource {
 	if err := json.Unmarshal(template, &parsed); err != nil {
 		t.Fatal(err)
 	}
+	maps.DeleteFunc(parsed.Resources, func(id string, _ resource) bool { return isUsers(id) })
 	return parsed.Resources
 }
 

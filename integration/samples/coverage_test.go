@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/repo/samples"
 )
 
 const root = "../../"
@@ -114,8 +116,8 @@ func files(t *testing.T, patterns ...string) (paths []string) {
 		for _, path := range matches {
 			info, err := os.Stat(path)
 			must(t, err)
-			if info.Mode().IsRegular() {
-				paths = append(paths, strings.TrimPrefix(path, root))
+			if path = strings.TrimPrefix(path, root); info.Mode().IsRegular() && !samples.AddedByUser(path) {
+				paths = append(paths, path)
 			}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/solotick/solotick/functions"
+	"github.com/solotick/solotick/internal/repo/samples"
 )
 
 func TestBadInput(t *testing.T) {
@@ -121,7 +122,7 @@ func TestBadInput(t *testing.T) {
 func functionsDir(t *testing.T, bootstrap string, mode os.FileMode) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, spec := range functions.Jobs() {
+	for _, spec := range samples.Jobs() {
 		content, mode := bootstrap, mode
 		if spec.Name != functions.OrderSweeper.Name {
 			content, mode = "#!/bin/sh\nexec sleep 60\n", 0o755

@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/repo/golden"
+	"github.com/solotick/solotick/internal/repo/samples"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
@@ -57,7 +58,7 @@ func TestRunReportsFunctionThatCannotStart(t *testing.T) {
 func functionsOf(t *testing.T, scripts map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, spec := range functions.Jobs() {
+	for _, spec := range samples.Jobs() {
 		path := dir + "/" + spec.Name
 		if err := errors.Join(os.Mkdir(path, 0o755), os.WriteFile(path+"/bootstrap", []byte("#!/bin/sh\n"+scripts[spec.Name]), 0o755)); err != nil {
 			t.Fatal(err)

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/repo/samples"
 )
 
 const module = "github.com/solotick/solotick"
@@ -42,7 +44,9 @@ func load(t *testing.T) map[string]pkg {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		all[p.ImportPath] = p
+		if !samples.AddedByUser(strings.TrimPrefix(p.ImportPath, module+"/") + "/") {
+			all[p.ImportPath] = p
+		}
 	}
 }
 
@@ -131,9 +135,9 @@ var rules = []rule{
 	{from: "./lockkit/dynamotest", deny: "./lockkit/locktest/..."},
 	{from: "./cmd/... ./functions/...", deny: "testing"},
 
-	// The samples use only the public API, and only the demo uses the samples.
+	// The samples use only the public API, and only the demo and tests use the samples.
 	{from: "./functions/...", deny: "./internal/...", direct: true},
-	{from: "./... -./functions/... -./internal/dev/scenario/... -./internal/cli -./cmd/solotick", deny: "./functions/..."},
+	{from: "./... -./functions/... -./internal/dev/scenario/... -./internal/repo/samples -./internal/cli -./cmd/solotick", deny: "./functions/..."},
 
 	// Lambda can end a process without sending a signal, so cleanup must not rely on signal
 	// handlers.

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/solotick/solotick/internal/repo/samples"
 )
 
 // sourceFile is a parsed Go file.
@@ -39,7 +41,7 @@ var parseRepository = sync.OnceValues(func() ([]sourceFile, error) {
 			return err
 		}
 		name, err := filepath.Rel(root, path)
-		if err == nil {
+		if err == nil && !samples.AddedByUser(filepath.ToSlash(name)) {
 			all = append(all, sourceFile{name: filepath.ToSlash(name), syntax: file, files: files})
 		}
 		return err
@@ -47,7 +49,7 @@ var parseRepository = sync.OnceValues(func() ([]sourceFile, error) {
 	return all, err
 })
 
-// eachFile visits every Go file of the repository. That includes tests, files behind a build
+// eachFile visits every Go file of solotick. That includes tests, files behind a build
 // tag and the nested modules, none of which `go list` reports to [TestImports].
 func eachFile(t *testing.T, visit func(path string, file *ast.File, files *token.FileSet)) {
 	t.Helper()
