@@ -59,7 +59,7 @@ func reserved() []string {
 	return []string{
 		AttrType, AttrOwner, AttrVersion, AttrFence, AttrLease, AttrHolder, AttrAt, AttrUntil,
 		AttrRun, AttrPrev, AttrTick, AttrStart, AttrGap, AttrPending, AttrStep, AttrCursor, AttrStop, AttrPaused, AttrChain, AttrRetry, AttrRerun, AttrWaiting,
-		"fired", "ignored", "restart", "skipped", "undone", "upstream", // defined in singleton/internal/wire
+		"fired", "ignored", "redo", "restart", "skipped", "undone", "upstream", // defined in singleton/internal/wire
 	}
 }
 

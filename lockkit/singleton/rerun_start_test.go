@@ -113,7 +113,7 @@ func TestRunWritesNothingEarly(t *testing.T) {
 				y.leaveRerun()
 				y.failEarly(forcedOn(2, "r2"))
 			},
-			outcomes: "completed failed", effects: "p0 rerun(r1,1) writes:0", state: "done 2, cursor 1",
+			outcomes: "completed failed", effects: "p0 rerun(r1,1) writes:1", state: "done 2, cursor 1",
 		},
 	})
 }

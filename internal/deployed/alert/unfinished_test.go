@@ -37,6 +37,9 @@ func asInStack(t *testing.T, j catalog.Job) catalog.Job {
 
 func TestAlertsPresentEveryKindOfEntry(t *testing.T) {
 	for _, e := range unfinished.Examples(t) {
+		if e.Entry.Kind == health.KindFailedRerun { // its operator has seen the failure
+			continue
+		}
 		jobs := map[string]catalog.Job{"the installation": e.Job}
 		if !e.Job.Adopted() {
 			jobs["a project stack"] = asInStack(t, e.Job)
@@ -59,7 +62,7 @@ func TestAlertsPresentEveryKindOfEntry(t *testing.T) {
 
 func TestPerJobAlarmsCoverEveryKindOfEntry(t *testing.T) {
 	// A run's own log line or event raises an alarm for these kinds.
-	byRun := []health.Kind{health.KindUnfinished, health.KindGap, health.KindSkippedItems}
+	byRun := []health.Kind{health.KindUnfinished, health.KindGap, health.KindSkippedItems, health.KindFailedRerun}
 	for _, e := range unfinished.Examples(t) {
 		if e.Job.Adopted() || slices.Contains(byRun, e.Entry.Kind) {
 			continue

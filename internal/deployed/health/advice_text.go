@@ -27,6 +27,7 @@ func (k Kind) String() string {
 		KindGap:          "not covered",
 		KindIgnoredError: "ignored error",
 		KindSkippedItems: "skipped items",
+		KindFailedRerun:  "failed rerun",
 	}[k]
 }
 
@@ -69,6 +70,8 @@ func (e Entry) TextWith(format func(time.Time) string) string {
 		return fmt.Sprintf("tick %s completed, but its handler ignored an error of its loop: %s", format(e.Last), markTruncated(e.Ignored.Err))
 	case KindSkippedItems:
 		return e.skipsText(format)
+	case KindFailedRerun:
+		return fmt.Sprintf("a forced rerun of tick %s did not complete, so that tick's output may be incomplete", format(e.Last))
 	default:
 		return ""
 	}
@@ -237,6 +240,8 @@ func (e Entry) adviceOfKind() Advice {
 		return e.ignoredErrorAdvice()
 	case KindSkippedItems:
 		return e.skipsAdvice()
+	case KindFailedRerun:
+		return Advice{"After you fix the cause, rerun the tick, which repeats any work that it has done:"}
 	default:
 		return nil
 	}

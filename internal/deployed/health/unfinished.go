@@ -90,6 +90,7 @@ func (r Report) Unfinished() List {
 		entries = append(entries, r.UnprovenTicks()...)
 	}
 	entries = slices.DeleteFunc(entries, r.Closures.hide)
+	entries = append(entries, r.redoEntries(entries)...)
 	entries = append(entries, r.skipEntries(entries)...) // it applies the closures itself, to each tick
 	if e, found := r.unfinishedEntry(entries); found {
 		entries = append(entries, e)

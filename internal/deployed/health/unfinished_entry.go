@@ -21,6 +21,7 @@ const (
 	KindGap               // see [control.Gap]
 	KindIgnoredError      // see [control.IgnoredError]
 	KindSkippedItems      // the ticks that skipped one set of keys
+	KindFailedRerun       // see [control.Redo]
 
 	KindCount // the number of kinds, so that a report's test can require a case for each
 )

@@ -25,7 +25,8 @@ func (b *Backfill) finished(ctx context.Context, s control.State, since, tick ti
 		return ""
 	}
 
-	if b.mayHaveCleared(s.Rerun, tick) || b.sameTick(tick, b.token.cleared) {
+	awaitsRedo := slices.ContainsFunc(s.Redo, func(r control.Redo) bool { return b.sameTick(tick, r.Tick) })
+	if awaitsRedo || b.mayHaveCleared(s.Rerun, tick) || b.sameTick(tick, b.token.cleared) {
 		return ""
 	}
 

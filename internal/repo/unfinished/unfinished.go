@@ -70,6 +70,8 @@ func example(kind health.Kind) Example {
 	case health.KindSkippedItems:
 		e.Lock.Skipped = []events.SkippedItem{{Tick: Tick, Key: "ann", Reason: "invalid address"}}
 		e.Lock.SkippedTotal = 1
+	case health.KindFailedRerun:
+		e.Lock.Redo = []control.Redo{{Tick: Tick, At: Tick}}
 	default:
 	}
 

@@ -72,7 +72,8 @@ type Plan struct {
 	Discards  time.Time  // for Rerun: the tick of another rerun whose cursor this run replaces
 	Split     wire.Split // for Rerun: set if the rerun keeps the tick's partition count
 
-	StartsOver bool // for Rerun: the write of [Plan.StartOver] must precede the handler
+	StartsOver bool          // for Rerun: the write of [Plan.StartOver] must precede the handler
+	Redo       wire.RedoList // for Rerun: the redo attribute while this run is unfinished
 
 	resumesFinal bool // an earlier run has finished the main handler
 }

@@ -160,6 +160,10 @@ func undoneValue() Undone {
 	}
 }
 
+func TestStoredFormatOfRedo(t *testing.T) {
+	pin(t, AttrRedo, stored.Item{"redo": []stored.Item{{"tick": 1, "at": 2}}}, RedoList{{Tick: milli(1), At: milli(2)}}, ReadRedo)
+}
+
 func TestStoredFormatOfUnfinishedWork(t *testing.T) {
 	undone := pin(t, AttrUndone, stored.Item{"undone": []stored.Item{undoneLiteral()}}, UndoneList{undoneValue()}, ReadUndone)
 	ignored := pin(t, AttrIgnored, stored.Item{"ignored": stored.Item{"t": 1, "at": 2, "x": "error", "commit": true}},

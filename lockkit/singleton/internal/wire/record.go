@@ -16,6 +16,7 @@
 //	skipped  items that a loop has skipped
 //	fired    last completed tick that a rule delivered
 //	rerun    ID and position of the latest forced rerun
+//	redo     other ticks whose forced rerun is unfinished
 //	undone   ticks that completed without finishing their loop
 //	ignored  latest error that did not keep a tick from completing
 package wire
