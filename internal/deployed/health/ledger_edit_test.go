@@ -142,3 +142,15 @@ func TestUnseenEditDoesNotCompleteFailedTick(t *testing.T) {
 	report := Report{watched: watched, at: minuteAt(3)}
 	wantListed(t, report.LedgerAfterReplay(stored, entries), watched, minuteAt(0))
 }
+
+// The ticks of minutes 5 and 10 fail. The rate then restarts, and completes a minute after an old due time.
+func TestRestartedRateKeepsFailuresApart(t *testing.T) {
+	watched := history.Watched{Rhythm: "rate(5 minutes) ", Changed: minuteAt(-60), Tracked: minuteAt(-60)}
+	before := events.RunEnded{Header: events.Header{Tick: minuteAt(0)}, Since: minuteAt(-5), Marked: true, TickSource: events.KindRule}
+	entries := append(failedRuns(secondAt(5, 1), secondAt(9, 59)), history.Entry{Detail: before})
+
+	e, _ := LedgerEventOf(events.RunEnded{Header: events.Header{Tick: minuteAt(16)}, Since: minuteAt(0), Marked: true, TickSource: events.KindRule})
+	stored := e.Apply(EncodedLedger{}, watched, Records{History: entries}, minuteAt(16))
+
+	wantListed(t, stored, watched, minuteAt(5), minuteAt(10))
+}
