@@ -220,7 +220,7 @@ func (f *Function) rejectAfter(problem string) {
 // resolveUpstreamNames returns After with each name replaced by the Name of the job that it matches. It also stores
 // the same list with the jobs' locks in f.after.locks, and the functions in f.after.related.
 //
-// A name that matches no job stays unchanged in both lists, for [schedule.CheckAfter] to report. A name that matches
+// A name that matches no job stays unchanged in both lists, for [schedule.Graph.Check] to report. A name that matches
 // several jobs also stays, and the last such name is returned as the problem.
 //
 // For After "extract", it returns "extract" and stores that job's lock, which is usually the function's ARN.
