@@ -58,64 +58,109 @@ func (p *program) read(kind describe.Kind, variable func(name, what string, into
 
 // start serves invocations until the process exits. It returns an exit code only outside
 // Lambda or if the configuration is invalid.
-func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (code int) {
-	changed := spec
-	var err error
-	if numbers := os.Getenv(describe.Spec); numbers != "" {
-		if changed, err = describe.ReadSpec(spec, numbers); err != nil {
-			err = fmt.Errorf("%w; correct the variable, or unset it to use the settings compiled into the job", err)
-		}
-	}
-
-	err = errors.Join(err, changed.Validate())
-	if work == nil {
-		err = errors.Join(err, errors.New("the handler is nil: pass the job's function to Start"))
-	}
-	if p.final != nil && changed.Partitions == 0 {
-		err = errors.Join(err, errors.New("a final handler requires Partitions: set it to 1 or more"))
-	}
+func (p *program) start(compiled job.Spec, work singleton.Work, stderr io.Writer) (code int) {
+	spec, invalid := p.settings(compiled, work)
 
 	if os.Getenv(runtimeAPI) == "" {
 		askedByCLI := os.Getenv(describe.File) != "" && work != nil // the CLI validates the settings itself
-		if err == nil || askedByCLI {
-			return p.describe(changed, stderr)
+		if invalid == nil || askedByCLI {
+			return p.describe(spec, stderr)
 		}
-		return fail(stderr, spec, err)
+		return fail(stderr, compiled, invalid)
 	}
 
 	warnAboutSDK()
 	if set, _ := describe.DecodeSpec(job.Spec{}, os.Getenv(describe.Spec)); set.Name != "" && adopt.UnderWrapper(adopt.Environment()) {
-		err = errors.Join(err, errors.New("the wrapper holds the job's lock, so the handler would never run: start the executable without /opt/solotick"))
-	}
-	if trigger.MarksGo(os.Getenv) {
-		return fail(stderr, spec, p.startShared(changed, work, err))
+		invalid = errors.Join(invalid, errors.New("the wrapper holds the job's lock, so the handler would never run: start the executable without /opt/solotick"))
 	}
 
+	if trigger.MarksGo(os.Getenv) {
+		return fail(stderr, compiled, p.serveWithInstallation(spec, work, invalid))
+	}
+	return fail(stderr, compiled, p.serveWithOwnTable(spec, work, invalid))
+}
+
+// settings returns the compiled settings with the overrides of SOLOTICK_SPEC, and all errors in
+// those settings and the handlers.
+func (p *program) settings(compiled job.Spec, work singleton.Work) (spec job.Spec, err error) {
+	spec = compiled
+	if overrides := os.Getenv(describe.Spec); overrides != "" {
+		if spec, err = describe.ReadSpec(compiled, overrides); err != nil {
+			err = fmt.Errorf("%w; correct the variable, or unset it to use the settings compiled into the job", err)
+		}
+	}
+
+	err = errors.Join(err, spec.Validate())
+	if work == nil {
+		err = errors.Join(err, errors.New("the handler is nil: pass the job's function to Start"))
+	}
+	if p.final != nil && spec.Partitions == 0 {
+		err = errors.Join(err, errors.New("a final handler requires Partitions: set it to 1 or more"))
+	}
+	return spec, err
+}
+
+// serveWithOwnTable serves a job's invocations with the table in SOLOTICK_LOCK_TABLE. It returns only if
+// the configuration is invalid. The invalid argument holds the errors that were already found.
+func (p *program) serveWithOwnTable(spec job.Spec, work singleton.Work, invalid error) error {
 	app, missing := wiring.Load(p.dynamoDB(), p.variables)
 	if os.Getenv(trigger.TableVariable) == "" {
-		missing = fmt.Errorf("to use the installation instead of a lock table, %s\n%w", trigger.NativeAdvice(changed), missing)
+		missing = fmt.Errorf("to use the installation instead of a lock table, %s\n%w", trigger.NativeAdvice(spec), missing)
 	}
-	if err = errors.Join(err, missing); err != nil {
-		return fail(stderr, spec, err)
+	if err := errors.Join(invalid, missing); err != nil {
+		return err
 	}
 
 	clock.AllowDebugger()
 	options := append(app.Options(), singleton.WithFinal(p.final))
-	handler := singleton.Handler(app.Locks, changed, work, options...)
+	handler := singleton.Handler(app.Locks, spec, work, options...)
 
-	initTime := time.Since(p.started)
+	initTime := p.initTime()
 	firstRunBy := os.Getenv(firstrun.Variable)
-	var warm atomic.Bool
 	lambda.Start(func(ctx context.Context, event json.RawMessage) (singleton.Result, error) {
-		ctx = firstrun.With(ctx, changed.Name, firstRunBy)
-		if deadline, ok := ctx.Deadline(); ok && !warm.Swap(true) {
-			if late, shortened := coldstart.Fit(changed, time.Until(deadline), initTime); shortened {
+		ctx = firstrun.With(ctx, spec.Name, firstRunBy)
+		if deadline, ok := ctx.Deadline(); ok {
+			if late, shortened := coldstart.Fit(spec, time.Until(deadline), initTime()); shortened {
 				return singleton.Handler(app.Locks, late, work, options...)(ctx, event)
 			}
 		}
 		return handler(ctx, event)
 	})
-	return 0
+	return errors.New("lambda.Start returned")
+}
+
+// serveWithInstallation is like serveWithOwnTable, but uses the resources of `solotick install`.
+func (p *program) serveWithInstallation(spec job.Spec, work singleton.Work, invalid error) error {
+	variables := adopt.Environment()
+	if adopt.SAMLocal(variables) {
+		return errors.Join(invalid, errors.New("`sam local` would acquire the lock in the account's real table: use `solotick invoke` instead"))
+	}
+	if invalid != nil {
+		return errors.Join(invalid, wiring.CheckOwn(variables, p.variables))
+	}
+
+	variables[describe.Spec] = describe.WriteSpec(spec)
+	config, err := trigger.LoadGo(func(name string) string { return variables[name] })
+	own, _, errs := adopt.Resolve(variables, config, adopt.OnLambda(variables))
+	if err := errors.Join(err, errors.Join(errs...), wiring.CheckOwn(variables, p.variables)); err != nil {
+		return err
+	}
+
+	runner := &adopt.Runner{Config: config, Variables: own, Client: p.dynamoDB(), Logger: wiring.RunLogger()}
+	if _, err := runner.App(spec.WithDefaults().Lease); err != nil {
+		return err
+	}
+	runner.Invalid = trigger.CheckNative(os.Getenv(describe.Spec), spec)
+
+	clock.AllowDebugger()
+	invocations := clock.FromEnv()
+	initTime := p.initTime()
+	lambda.Start(func(ctx context.Context, event json.RawMessage) (singleton.Result, error) {
+		ctx, cancel := invocations.Adopt(ctx)
+		defer cancel()
+		return runner.Run(ctx, runner.Receive(ctx, event, initTime()), work, singleton.WithFinal(p.final))
+	})
+	return errors.New("lambda.Start returned")
 }
 
 // warnAboutSDK logs a warning if importing solotick has broken the program's own AWS clients.
