@@ -105,7 +105,7 @@ func (p *program) settings(compiled job.Spec, work singleton.Work) (spec job.Spe
 func (p *program) serveWithOwnTable(spec job.Spec, work singleton.Work, invalid error) error {
 	app, missing := wiring.Load(p.dynamoDB(), p.variables)
 	if os.Getenv(trigger.TableVariable) == "" {
-		missing = fmt.Errorf("to use the installation instead of a lock table, %s\n%w", trigger.NativeAdvice(spec), missing)
+		missing = fmt.Errorf("to use the installation instead of a lock table, %s\n%w", trigger.StartSpecAdvice(spec), missing)
 	}
 	if err := errors.Join(invalid, missing); err != nil {
 		return err
@@ -150,7 +150,7 @@ func (p *program) serveWithInstallation(spec job.Spec, work singleton.Work, inva
 	if _, err := runner.App(spec.WithDefaults().Lease); err != nil {
 		return err
 	}
-	runner.Invalid = trigger.CheckNative(os.Getenv(describe.Spec), spec)
+	runner.Invalid = trigger.CheckStartSpec(os.Getenv(describe.Spec), spec)
 
 	clock.AllowDebugger()
 	invocations := clock.FromEnv()

@@ -24,15 +24,15 @@ type finisher struct {
 	end ending // the extension has a copy
 }
 
-// finished is the result of the finish step.
-type finished struct {
+// finishResult is the result of the finish step.
+type finishResult struct {
 	verdict
 	next       *turn       // set if the lease is still held for another tick
 	notStarted verdict     // after a backlog, why the delivered tick did not follow
 	expired    []time.Time // queued ticks that exceeded MaxAge before they could run
 }
 
-func (f *finisher) finish(ctx context.Context, w worked) (out finished) {
+func (f *finisher) finish(ctx context.Context, w workResult) (out finishResult) {
 	f.end = f.planEnding(w)
 	before := f.requests.Load()
 	invalidPending, err := f.releaseOrHandOver(ctx, &out)
@@ -50,7 +50,7 @@ func (f *finisher) finish(ctx context.Context, w worked) (out finished) {
 }
 
 // planEnding decides what the release writes.
-func (f *finisher) planEnding(w worked) ending {
+func (f *finisher) planEnding(w workResult) ending {
 	p := w.run.plan
 	if w.unrecorded {
 		return ending{plan: p}
@@ -88,7 +88,7 @@ func (f *finisher) planEnding(w worked) ending {
 //
 // Unlike [lockkit.Lease.Release], it retries every error for the whole reserve, because a
 // finished tick runs again if its release is not applied.
-func (f *finisher) releaseOrHandOver(ctx context.Context, out *finished) (invalidPending, err error) {
+func (f *finisher) releaseOrHandOver(ctx context.Context, out *finishResult) (invalidPending, err error) {
 	if f.end.takesQueued && f.end.plan.Backlog() {
 		out.next = f.handOver(ctx, f.end.plan.Next)
 		if out.next != nil {
@@ -165,7 +165,7 @@ func (f *finisher) handOver(ctx context.Context, tick time.Time) (next *turn) {
 // handler's outcome with two exceptions. A takeover changes Completed to Lost, and a Commit
 // that turns out to be applied changes any outcome to Completed. The retried argument is true if
 // an earlier release attempt may have been applied.
-func (f *finisher) verdictAfterRelease(w worked, err error, retried bool) verdict {
+func (f *finisher) verdictAfterRelease(w workResult, err error, retried bool) verdict {
 	ended, gone := errors.AsType[*lockkit.EndedError](err)
 	committed := w.run.completedByCommit()
 	if committed {
@@ -206,7 +206,7 @@ func (f *finisher) completedSince() bool {
 
 // whyNotStarted returns the verdict for an invocation that finished a backlog but did not start the
 // delivered tick, for example because time ran out or the job was paused.
-func (f *finisher) whyNotStarted(w worked) verdict {
+func (f *finisher) whyNotStarted(w workResult) verdict {
 	blocked := f.ext.endingSeen().blocked
 	if f.claim.Chained {
 		blocked = f.claim.LeftToOthers()

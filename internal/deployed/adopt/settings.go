@@ -27,7 +27,7 @@ func Resolve(variables map[string]string, config trigger.Config, onLambda bool) 
 		errs = append(errs, fmt.Errorf("%s is %q: SnapStart is not supported, because restored environments would share the lock client's state; turn SnapStart off", initializationType, i))
 	}
 	own, warnings = wiring.WithoutForeign(variables, !config.Named(), onLambda)
-	mayUseInstallation := !config.Named() || config.Native()
+	mayUseInstallation := !config.Named() || config.CallsStart()
 	if mayUseInstallation && own[trigger.TableVariable] == "" { // use the resources of `solotick install`
 		own[trigger.TableVariable] = trigger.DefaultResource
 		if _, set := own[busVariable]; !set {

@@ -92,7 +92,7 @@ func resolveAfter(functions []*Function) {
 	ambiguities := make([]string, len(jobs)) // the problem, if a name in After matches several jobs
 	var adopted []string                     // the jobs that do not call solotick.Start
 	for i, j := range jobs {
-		if !j.Function.Config.Native() {
+		if !j.Function.Config.CallsStart() {
 			adopted = append(adopted, j.Name)
 		}
 		specs[i] = j.graphSpec()

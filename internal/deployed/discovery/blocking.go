@@ -164,7 +164,7 @@ func (j AdoptedJob) invalidVariables() []string {
 //   - The job has a constant input, and [trigger.InputsVariable], which lists such inputs, is not a JSON array.
 func (j AdoptedJob) unlockedRunsWarning() string {
 	f := j.Function
-	if f.Config.Native() { // solotick.Start never runs the handler without the lock
+	if f.Config.CallsStart() { // solotick.Start never runs the handler without the lock
 		return ""
 	}
 	for _, t := range f.Triggers {
@@ -192,7 +192,7 @@ func (j AdoptedJob) triggerProblem() string {
 	}
 	// A job without a trigger means that none of the function's triggers takes a lock.
 	neverLocks := !j.hasTrigger() && j.Spec.After == ""
-	callsStart := f.Config.Native()
+	callsStart := f.Config.CallsStart()
 	t, hasEnabledTrigger := f.firstEnabledTrigger()
 	if neverLocks && callsStart && hasEnabledTrigger {
 		return fmt.Sprintf("the input of %s is rejected by solotick.Start: see `%s`", t.Name(), f.Command("scan", f.Name))

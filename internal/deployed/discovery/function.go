@@ -338,7 +338,7 @@ func (f *Function) checkRuntime() {
 		rejectOrWarn = f.warn
 	}
 	switch {
-	case f.Config.Native(): // the settings are for solotick.Start
+	case f.Config.CallsStart():
 		f.warn("runtime", "its code must call solotick.Start, because "+describe.Spec+" has a name")
 	case f.Go:
 		f.warn("runtime", "its code must call "+wrapCall+", because "+describe.Spec+" has no name")
@@ -360,7 +360,7 @@ func (f *Function) checkRuntime() {
 // either have SOLOTICK_SPEC and the installation's table, or pass MarksGo.
 func usesLibrary(getenv func(string) string) bool {
 	config, _ := trigger.LoadGo(getenv) // readSettings reports invalid settings
-	if config.Native() {
+	if config.CallsStart() {
 		// The settings are for solotick.Start. A project stack's job also has a name and a table, so
 		// those are not enough.
 		return trigger.MarksGo(getenv)

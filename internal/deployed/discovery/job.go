@@ -219,7 +219,7 @@ func (j AdoptedJob) Unverified(lock control.State) string {
 func Bypassing(functions []*Function, name, lock, triggerName string) (Trigger, bool) {
 	for _, f := range functions {
 		for _, t := range f.Triggers {
-			if f.Name != FunctionName(name) || t.Disabled || f.Config.Native() {
+			if f.Name != FunctionName(name) || t.Disabled || f.Config.CallsStart() {
 				continue
 			}
 			stillTakesLock := f.Adopted && f.takesLock(t)
@@ -244,7 +244,7 @@ func Bypassing(functions []*Function, name, lock, triggerName string) (Trigger, 
 func FiresUnlocked(functions []*Function, name string) bool {
 	return slices.ContainsFunc(functions, func(f *Function) bool {
 		fires := func(t Trigger) bool { return !t.Disabled && !f.takesLock(t) }
-		return f.Name == FunctionName(name) && !f.Config.Native() && slices.ContainsFunc(f.Triggers, fires)
+		return f.Name == FunctionName(name) && !f.Config.CallsStart() && slices.ContainsFunc(f.Triggers, fires)
 	})
 }
 

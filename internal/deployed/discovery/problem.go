@@ -106,7 +106,7 @@ func ignoredTick(t Trigger) Problem {
 // and so may list the input.
 func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 	risk := "bypasses the lock, even during a pause"
-	if f.Config.Native() { // the function calls solotick.Start
+	if f.Config.CallsStart() {
 		risk = "is rejected by solotick.Start"
 	}
 	if constantTime {

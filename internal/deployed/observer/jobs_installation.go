@@ -91,9 +91,9 @@ func discoveredJobs(functions []*discovery.Function) (jobs []catalog.Job) {
 	return jobs
 }
 
-// isLong reports whether the observer continues a discovered job. The job must have FinishWithin, get
+// canContinue reports whether the observer continues a discovered job. The job must have FinishWithin, get
 // ticks from its trigger, and be small enough to store.
-func isLong(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && !j.TooLarge }
+func canContinue(j catalog.Job) bool { return j.Spec.FinishWithin > 0 && !j.Tickless && !j.TooLarge }
 
 // Long implements [Jobs]. It returns the stored jobs and the stack's long jobs. If only the stack's jobs cannot
 // be read, it returns the stored jobs with the error. If the stored jobs cannot be read, it returns no jobs.
@@ -166,9 +166,9 @@ func (d *installationJobs) update(ctx context.Context, stored map[string]catalog
 		}
 		before, wasStored := stored[j.Spec.Name]
 		switch {
-		case isLong(j) && !reflect.DeepEqual(j.Stored(), before.Stored()):
+		case canContinue(j) && !reflect.DeepEqual(j.Stored(), before.Stored()):
 			changed = append(changed, j)
-		case !isLong(j) && wasStored:
+		case !canContinue(j) && wasStored:
 			removed = append(removed, before)
 		}
 	}

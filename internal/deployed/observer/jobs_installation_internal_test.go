@@ -21,8 +21,8 @@ func TestLongJobNeedsDeadlineTicksAndRoom(t *testing.T) {
 		var j catalog.Job
 		j.Spec.FinishWithin = time.Hour
 		c.edit(&j)
-		if got := isLong(j); got != c.want {
-			t.Errorf("%s: isLong = %t, want %t", c.name, got, c.want)
+		if got := canContinue(j); got != c.want {
+			t.Errorf("%s: canContinue = %t, want %t", c.name, got, c.want)
 		}
 	}
 }

@@ -145,7 +145,7 @@ func (d *installationJobs) addNew(ctx context.Context, stored map[string]catalog
 	found, searchErr := d.search(ctx, discovery.Query{Skip: skip}, nil)
 	added := slices.DeleteFunc(discoveredJobs(found.Functions), func(j catalog.Job) bool {
 		_, exists := stored[j.Spec.Name]
-		return exists || !isLong(j)
+		return exists || !canContinue(j)
 	})
 	saveErr := d.writeAll(ctx, added, d.save)
 	return added, errors.Join(searchErr, saveErr)

@@ -63,14 +63,14 @@ type Config struct { //nolint:recvcheck // only loading takes a pointer
 	// Name is the value of [NameVariable].
 	Name string
 	// Final is set if the handler is also called for the final step of a partitioned tick. It
-	// does not apply to a [Config.Native] function, whose code decides.
+	// does not apply to a function that calls solotick.Start, whose code decides.
 	Final bool
 
-	native   bool
-	primary  string
-	inputs   []any
-	garbled  string // the value of SOLOTICK_INPUTS, if it is not a JSON array
-	misnamed bool   // SOLOTICK_SPEC cannot be parsed, but appears to name a job
+	callsStart bool
+	primary    string
+	inputs     []any
+	garbled    string // the value of SOLOTICK_INPUTS, if it is not a JSON array
+	misnamed   bool   // SOLOTICK_SPEC cannot be parsed, but appears to name a job
 }
 
 // Load reads and validates a function's environment variables. [Config.Named] is valid even
@@ -84,7 +84,7 @@ func MarksGo(getenv func(string) string) bool {
 }
 
 // LoadGo is like [Load] for a function that [MarksGo] accepts. If SOLOTICK_SPEC has a name, the
-// function is [Config.Native]. Otherwise it calls solotick.Wrap, and is adopted like a function
+// function calls solotick.Start. Otherwise it calls solotick.Wrap, and is adopted like a function
 // behind the wrapper.
 func LoadGo(getenv func(string) string) (Config, error) { return load(getenv, true) }
 
@@ -104,10 +104,10 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 		c.Settings, err = describe.ReadSpec(job.Spec{}, text)
 		if err != nil {
 			c.misnamed = strings.Contains(strings.ToLower(text), `"name"`)
-			c.native = inGo && c.misnamed
+			c.callsStart = inGo && c.misnamed
 			return c, err
 		}
-		c.native = inGo && c.Named()
+		c.callsStart = inGo && c.Named()
 		if err := c.validateSettings(); err != nil {
 			return c, fmt.Errorf("invalid %s %q: %w", describe.Spec, text, err)
 		}
@@ -117,7 +117,7 @@ func load(getenv func(string) string, inGo bool) (Config, error) {
 		return c, err
 	}
 
-	if c.Named() && !c.native && (inputs != "" || c.Name != "") {
+	if c.Named() && !c.callsStart && (inputs != "" || c.Name != "") {
 		return c, fmt.Errorf("%s and %s cannot be used if %s has a name: remove the name to keep the function's own triggers", InputsVariable, NameVariable, describe.Spec)
 	}
 	if c.Name != "" {
@@ -149,7 +149,7 @@ func checkLockName(name string) error {
 
 func (c Config) validateSettings() error {
 	s := c.Settings
-	if s.Policy == job.Queue && !c.native {
+	if s.Policy == job.Queue && !c.callsStart {
 		return errors.New(`the policy "queue" is not supported, because solotick does not store a queued tick's event for the handler: choose "wait"`)
 	}
 	if !c.Named() {
@@ -185,13 +185,17 @@ func (c *Config) readPartitioning(getenv func(string) string) error {
 	return nil
 }
 
-// Native reports whether the function calls solotick.Start and uses the installation. Its
+// CallsStart reports whether the function calls solotick.Start and uses the installation. Its
 // handler does not see the event, so all triggers share one lock and [Event.Trigger] is empty. It
 // rejects [Unlocked] events, and its settings have the defaults of [job.Spec].
-func (c Config) Native() bool { return c.native }
+func (c Config) CallsStart() bool { return c.callsStart }
+
+// CatchesUp reports whether the handler gets the interval since the last completed tick. Otherwise the
+// function is a plain function, whose handler sees only its event.
+func (c Config) CatchesUp() bool { return c.callsStart || c.Settings.FinishWithin > 0 }
 
 // Named reports whether SOLOTICK_SPEC names a job. Every event is then a run of that job, and
-// Config's other methods apply only if the function is [Config.Native].
+// Config's other methods apply only if [Config.CallsStart] is true.
 func (c Config) Named() bool { return c.Settings.Name != "" || c.misnamed }
 
 // Skips reports whether the user chose an overlap policy other than "wait". With such a
@@ -235,7 +239,7 @@ func (c Config) MinTimeout() time.Duration {
 	for !fits(c.derive(timeout)) && timeout < limit {
 		timeout += time.Second
 	}
-	if c.native {
+	if c.callsStart {
 		return timeout
 	}
 	return timeout + initAllowance
@@ -290,7 +294,7 @@ func (c Config) tooShort(left, initTime time.Duration) error {
 func (c Config) derive(timeout time.Duration) job.Spec {
 	s := c.Settings
 	s.Timeout = timeout
-	if c.native {
+	if c.callsStart {
 		return s.WithDefaults()
 	}
 	s.Policy = cmp.Or(s.Policy, job.Wait)

@@ -66,7 +66,7 @@ const maxScheduled = 1 << 20
 
 func (c Config) classify(payload []byte) Event {
 	event := c.classifyAdopted(payload)
-	if !c.native {
+	if !c.callsStart {
 		return event
 	}
 	event.Trigger = ""

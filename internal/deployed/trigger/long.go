@@ -28,7 +28,7 @@ func (c Config) CheckEvent(event Event, payload []byte) error {
 	switch {
 	case event.Guarantee == Unlocked:
 		return unknownEvent(payload)
-	case event.Guarantee == OneAtATime && c.Settings.FinishWithin > 0 && (!c.native || !isEmpty(payload)):
+	case event.Guarantee == OneAtATime && c.Settings.FinishWithin > 0 && (!c.callsStart || !isEmpty(payload)):
 		sender := c.classifyAdopted(payload).Trigger // under solotick.Start, an event names no trigger
 		isDefaultEvent := sender != "" && !strings.Contains(sender, inputPrefix)
 		if isDefaultEvent { // only a sample, as in Lambda's console, lacks the time
@@ -39,7 +39,7 @@ func (c Config) CheckEvent(event Event, payload []byte) error {
 	return nil
 }
 
-// unknownEvent explains why a [Config.Native] function rejects a payload. It does not quote the
+// unknownEvent explains why a function that calls solotick.Start rejects a payload. It does not quote the
 // payload, which may be a request with credentials.
 func unknownEvent(payload []byte) error {
 	if bytes.Contains(payload, []byte("aws.scheduler.")) {

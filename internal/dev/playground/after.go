@@ -33,7 +33,7 @@ func (p *Playground) invalidAfter(js *jobs, j *deployedJob) string {
 			if strings.HasSuffix(j.commandTarget(), trigger.LocalTicklessAlias) {
 				spec.Schedule = ""
 			}
-			if a := j.Adopted(); a != nil && !a.Config.Native() {
+			if a := j.Adopted(); a != nil && !a.Config.CallsStart() {
 				adopted = append(adopted, spec.Name)
 				spelling[spec.Name] = a.Reference
 			}

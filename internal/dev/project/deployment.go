@@ -200,7 +200,7 @@ func (l *loader) startJob(p program, f goFunction) program {
 			d.notes = append(d.notes, fmt.Sprintf("%s: warning: on AWS, runs fail: %v", f.name, err))
 		}
 	}
-	warn(trigger.CheckNative(text, spec))
+	warn(trigger.CheckStartSpec(text, spec))
 
 	variables := map[string]string{describe.Spec: describe.WriteSpec(spec), trigger.InputsVariable: a.Variables[trigger.InputsVariable]}
 	config, err := trigger.LoadGo(func(name string) string { return variables[name] })

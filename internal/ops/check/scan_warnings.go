@@ -48,7 +48,7 @@ func destinationProblems(ctx context.Context, cfg aws.Config, f *discovery.Funct
 	cases := "duplicate ticks"
 	if long {
 		cases = "duplicate and unfinished ticks"
-	} else if f.Config.Skips() || f.Config.Native() {
+	} else if f.Config.Skips() || f.Config.CallsStart() {
 		cases = "duplicate and skipped ticks"
 	}
 	return []discovery.Problem{{Code: "destination", Warning: true, Text: "with solotick, its on-success destination " + destination + " also receives " + cases +

@@ -176,7 +176,7 @@ func (s *Installation) invoke(target, requestID string, payload []byte) Invocati
 
 	response := json.RawMessage(cmp.Or(behavior.Response, "null"))
 	delivery := e.runner.Receive(ctx, payload, 0)
-	passesThrough := delivery.Guarantee == trigger.Unlocked && !e.runner.Config.Native()
+	passesThrough := delivery.Guarantee == trigger.Unlocked && !e.runner.Config.CallsStart()
 	if !v.locks || passesThrough {
 		return Invocation{Response: response, Err: s.handle(ctx, call{s: s, f: f, tick: delivery.Tick.Time}, nil)}
 	}
@@ -205,13 +205,13 @@ func (e *environment) run(ctx context.Context, f *Function, final singleton.Work
 	var failure error
 	out.Result, out.Err = e.runner.Run(ctx, d, func(ctx context.Context, run *singleton.Run) error {
 		called = true
-		failure = e.s.handle(ctx, call{s: e.s, f: f, tick: run.Tick, catchesUp: config.Native() || config.Settings.FinishWithin > 0}, run)
+		failure = e.s.handle(ctx, call{s: e.s, f: f, tick: run.Tick, catchesUp: config.CatchesUp()}, run)
 		if errors.Is(failure, ErrKilled) {
 			e.killed.Store(true)
 		}
 		return failure
 	}, options...)
-	handlerResponds = called && !config.Native() && adopt.HandlerReplies(out.Result, out.Err, failure != nil)
+	handlerResponds = called && !config.CallsStart() && adopt.HandlerReplies(out.Result, out.Err, failure != nil)
 	if handlerResponds {
 		out.Err = failure
 	}

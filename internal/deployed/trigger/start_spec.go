@@ -8,17 +8,17 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// CheckNative returns an error unless the value of SOLOTICK_SPEC has every setting of a
-// [Config.Native] job that the installation's observer uses.
-func CheckNative(variable string, spec job.Spec) error {
+// CheckStartSpec returns an error unless the value of SOLOTICK_SPEC has every setting of a
+// job that the installation's observer uses; see [Config.CallsStart].
+func CheckStartSpec(variable string, spec job.Spec) error {
 	if seen, _ := describe.DecodeSpec(job.Spec{}, variable); observed(seen).WithDefaults() == observed(spec).WithDefaults() {
 		return nil
 	}
-	return errors.New("the observer cannot read the job's compiled settings: " + NativeAdvice(spec))
+	return errors.New("the observer cannot read the job's compiled settings: " + StartSpecAdvice(spec))
 }
 
-// NativeAdvice tells the user how to mark a job for the installation's observer.
-func NativeAdvice(spec job.Spec) string {
+// StartSpecAdvice tells the user how to mark a job for the installation's observer.
+func StartSpecAdvice(spec job.Spec) string {
 	return fmt.Sprintf("set %s to %s", describe.Spec, describe.WriteSpec(observed(spec)))
 }
 
