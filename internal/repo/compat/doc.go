@@ -7,7 +7,7 @@
 //
 // # Recorded releases
 //
-// Each release has a directory in testdata, named after its tag or commit. The release's own
+// Recordings are in testdata, in a directory named after the release's tag or commit. The release's own
 // code generated these files:
 //
 //   - program.go and constructs.go use every exported name and must still compile. A type may
@@ -24,9 +24,9 @@
 //   - variables.json lists environment variables. The test checks only that the source still
 //     contains their names.
 //
-// Every release keeps its tables.json. An older release keeps another file only if no later release
-// supersedes that file. A program supersedes an older program if it uses all the same names, and a
-// JSON file supersedes an older file that differs only in random IDs.
+// An older release keeps a file only if no later release supersedes that file. A program supersedes an
+// older program if it uses all the same names. A JSON file supersedes an older file that differs only in
+// random IDs and the order of events.
 //
 // The release's infra/cdk package must also compile against the current root module.
 //
@@ -45,7 +45,7 @@
 //
 // Then append the release to allReleases.
 //
-// When the oldest release is no longer supported, delete its directory and remove it from allReleases.
+// When the oldest release is no longer supported, delete any directory of its own, and remove it from allReleases.
 // Recordings are Go source or JSON, because compiled export data stays readable for only two Go releases.
 //
 // Fixing a wrong result is not a breaking change. Edit the recording manually and give the

@@ -3,7 +3,7 @@
 package compat
 
 import (
-	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -61,7 +62,7 @@ func deleteSuperseded(t *testing.T, older []recording, newer map[string][]byte) 
 		if err != nil {
 			return err
 		}
-		if r.supersedes == nil || !r.supersedes(t, newer[r.file], text) {
+		if !r.supersedes(t, newer[r.file], text) {
 			continue
 		}
 
@@ -75,9 +76,31 @@ func deleteSuperseded(t *testing.T, older []recording, newer map[string][]byte) 
 // randomID matches the result of rand.Text, and the part of it that a lock's owner ID contains.
 var randomID = regexp.MustCompile(`\b([A-Z2-7]{26}|[A-Z2-7]{16})\b`)
 
-func equalExceptIDs(_ *testing.T, newer, older []byte) bool {
-	mask := []byte("ID")
-	return bytes.Equal(randomID.ReplaceAll(newer, mask), randomID.ReplaceAll(older, mask))
+// equalExceptChance reports whether two JSON recordings differ only in random IDs and the order of events.
+func equalExceptChance(t *testing.T, newer, older []byte) bool {
+	t.Helper()
+	normalize := func(text []byte) string {
+		text = randomID.ReplaceAll(text, []byte("ID"))
+		text = eventID.ReplaceAll(text, []byte(`$1"ID"`))
+		value := plain(t, json.RawMessage(text))
+		sortEvents(value)
+		return show(value)
+	}
+	return normalize(newer) == normalize(older)
+}
+
+// eventID matches the ID of a recorded event, which is a letter that shows its place in the order.
+var eventID = regexp.MustCompile(`("(?:id|ID|EventID)": (?:\{"S": )?)"[a-z]"`)
+
+// sortEvents sorts the lists of events in decoded JSON. Events with the same time have no fixed order.
+func sortEvents(value any) {
+	object, _ := value.(map[string]any)
+	for key, member := range object {
+		sortEvents(member)
+		if list, ok := member.([]any); ok && slices.Contains([]string{"events", "history", "entries"}, key) {
+			slices.SortFunc(list, func(a, b any) int { return strings.Compare(show(a), show(b)) })
+		}
+	}
 }
 
 // usesAllNames reports whether the newer program uses every name that the older program uses. If both

@@ -20,17 +20,13 @@ type contract struct {
 	// check compares the current behavior with a release's recording.
 	check func(t *testing.T, file string)
 	// supersedes reports whether a newer recording checks everything that an older recording does.
-	// If it is nil, every release keeps its recording.
 	supersedes func(t *testing.T, newer, older []byte) bool
 }
 
 func contracts() []contract {
-	tables := jsonContract("tables.json", writeTables, readTables)
-	tables.supersedes = nil
-
 	return []contract{
 		programOf(library, "program.go"),
-		tables,
+		jsonContract("tables.json", writeTables, readTables),
 		jsonContract("interrupted.json", writeInterrupted, readInterrupted),
 		jsonContract("results.json", writeResults, readResults),
 		jsonContract("documents.json", writeDocuments, readDocuments),
@@ -62,7 +58,7 @@ func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *
 			}
 			check(t, recorded)
 		},
-		supersedes: equalExceptIDs,
+		supersedes: equalExceptChance,
 	}
 }
 
@@ -118,14 +114,9 @@ func TestCompatibleWithReleases(t *testing.T) {
 
 func TestNoRecordingIsMissing(t *testing.T) {
 	newest := allReleases[len(allReleases)-1]
-	for _, release := range allReleases {
-		for _, c := range contracts() {
-			if release != newest && c.supersedes != nil {
-				continue
-			}
-			if _, err := os.Stat(filepath.Join("testdata", release, c.file)); err != nil {
-				t.Error(err)
-			}
+	for _, c := range contracts() {
+		if _, err := os.Stat(filepath.Join("testdata", newest, c.file)); err != nil {
+			t.Error(err)
 		}
 	}
 }
