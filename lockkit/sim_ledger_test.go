@@ -300,7 +300,7 @@ func (l *ledger) checkTimers(process, timers int) {
 }
 
 // maxRequestsPerLease is the maximum number of requests that one process may send during one lease duration.
-// [simProcess.countRequest] omits the retries of conflicts.
+// [simProcess.countRequest] omits only the retries of conflicts that waited for their pause.
 const maxRequestsPerLease = 400
 
 // exceedsRequestLimit reports whether a process exceeded the request limit, and records the violation.

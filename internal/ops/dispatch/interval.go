@@ -124,9 +124,7 @@ func (b *Backfill) startOfLoss(ctx context.Context, tick time.Time, ignoredError
 
 	runs := b.completionsOf(ctx, tick, history.Query{From: tick, To: tick})
 	if !slices.ContainsFunc(runs, func(r events.RunEnded) bool { return !r.Forced }) {
-		// An older tick's event can resume this tick. The history then has that run under the older tick.
-		older := history.Query{To: tick.Add(-time.Millisecond), Limit: 100}
-		runs = append(runs, b.completionsOf(ctx, tick, older)...)
+		runs = append(runs, b.completionsOf(ctx, tick, operator.OlderTicks(tick))...)
 	}
 
 	var latest events.RunEnded

@@ -26,6 +26,12 @@ func (c *Client) InPeriod(ctx context.Context, j catalog.Job, tick, later time.T
 	return !c.startedByTrigger(ctx, j, later) // an earlier schedule may have had a shorter period
 }
 
+// OlderTicks returns the query for runs that may have completed a tick in response to an older tick's
+// event. The history stores such a run under the older tick.
+func OlderTicks(tick time.Time) history.Query {
+	return history.Query{To: tick.Add(-time.Millisecond), Limit: 100}
+}
+
 // startedByTrigger reports whether the history shows that no operator requested a tick's first run.
 func (c *Client) startedByTrigger(ctx context.Context, j catalog.Job, tick time.Time) bool {
 	if c.History == nil {
