@@ -130,7 +130,7 @@ func (t *target) invokeLocal(cmd *cobra.Command, r *repository, name, event stri
 		r.project.Only = name
 	}
 	r.project.Timeout = f.timeout
-	r.project.Plain = event != "" && !f.crash
+	r.project.AllowNonJob = event != "" && !f.crash
 	o, err := r.load(cmd.Context())
 	if err != nil {
 		return err

@@ -53,6 +53,9 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 		if err != nil {
 			return false, err
 		}
+		if o.Functions[0].NonJob {
+			return result.FunctionError == "", printErr
+		}
 
 		var response singleton.Result
 		if json.Unmarshal(result.Payload, &response) == nil && response.Outcome == singleton.Completed && len(response.Skipped) > 0 {

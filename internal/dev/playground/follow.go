@@ -120,9 +120,11 @@ func (c *chain) record(result Invocation) (singleton.Result, error) {
 	}
 
 	var r singleton.Result
-	if c.job.Adopted() == nil {
+	switch logged := result.Run.Result; {
+	case c.job.NonJob: // its response is not a run's result, even if it has the same fields
+	case c.job.Adopted() == nil:
 		_ = json.Unmarshal(result.Payload, &r) // other responses have no outcome
-	} else if logged := result.Run.Result; logged != nil { // the response may be the handler's own
+	case logged != nil: // the response may be the handler's own
 		r = logged.Result
 	}
 

@@ -147,8 +147,12 @@ func (p *Playground) lambdaFunction(j *deployedJob) lambda.Function {
 	delete(env, "AWS_REGION") // the Lambda emulator sets both Region variables itself
 	delete(env, "AWS_DEFAULT_REGION")
 	for name, value := range j.Env {
-		env[name] = strings.ReplaceAll(value, schema.LockTable, p.Locks)
+		if j.NonJob && value == schema.LockTable {
+			value = p.Locks
+		}
+		env[name] = value
 	}
+
 	f := lambda.Function{
 		Name: j.function, Bootstrap: j.Bootstrap, Env: env, MemoryMB: j.Spec.MemoryMB, Timeout: j.Spec.Timeout,
 		MaxEnvironments: 4 + j.Spec.Partitions, Retries: j.Spec.Retries, RetryDelays: p.options.RetryDelays, MaxEventAge: j.Spec.MaxAge, AwaitDebugger: p.options.AwaitDebugger,

@@ -19,7 +19,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/filelock"
 	"github.com/solotick/solotick/internal/version"
 )
@@ -52,7 +51,7 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		return nil, err
 	}
 
-	var changed []program
+	var changed, nonJobs []program
 	for _, p := range built {
 		binary, isInstalled, err := p.read()
 		if err != nil {
@@ -65,15 +64,15 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		case l.canStart(binary):
 			p.wraps = l.links(binary, "Wrap")
 			changed = append(changed, p)
-		case first && p.named && !isLambdaFunction(binary):
-			return nil, fmt.Errorf("%s is not a job: it does not call solotick.Start or solotick.Wrap", p.name)
-		case first && p.named && !l.Plain:
-			return nil, fmt.Errorf("%s is a Lambda function, but not a job: to send it an event, run: %s EVENT", p.name, shell.Line("solotick", "invoke", p.dir))
 		case first && p.named:
-			jobs = append(jobs, l.plainFunction(p))
+			function, err := l.asNonJob(p, binary)
+			if err != nil {
+				return nil, err
+			}
+			nonJobs = append(nonJobs, function)
 		}
 	}
-	if first && changed == nil && !l.hasCommands && !slices.ContainsFunc(jobs, func(p program) bool { return p.plain }) {
+	if first && changed == nil && nonJobs == nil && !l.hasCommands {
 		return nil, l.noJob()
 	}
 
@@ -81,7 +80,7 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		return nil, err
 	}
 
-	jobs = slices.Concat(jobs, broken, changed)
+	jobs = slices.Concat(jobs, broken, changed, nonJobs)
 	rank := func(p program) int {
 		if before, known := l.current[p.name]; known && (p.description == nil || p.description.Job.Name == before.function.Spec.Name) {
 			return 0

@@ -49,6 +49,11 @@ func (l *loader) builtFrom(source string) (jobs []program) {
 func (l *loader) deploy(programs []program) (jobs []program) {
 	matched := map[string]bool{}
 	for _, p := range programs {
+		if p.nonJob { // it takes no lock, even if the template gives it a schedule
+			jobs = append(jobs, p)
+			continue
+		}
+
 		own := l.templateJobs(p, matched)
 		if p.description == nil { // a failed build keeps each job's previous version
 			for _, before := range l.builtFrom(p.name) {

@@ -7,6 +7,9 @@
 // A non-Go job is a runtime client command, taken from --command or from a template. It runs
 // under solotick's wrapper, as it does when deployed.
 //
+// A non-job is a Go Lambda function that calls neither Start nor Wrap; see [Options.AllowNonJob].
+// Load does not run it, and takes its settings from the template.
+//
 // # Isolation
 //
 // Load never runs a program of the module that cannot reach solotick.Start. During discovery,
@@ -67,6 +70,8 @@ type Function struct {
 	Runtime   *Runtime          // nil for a Go job
 	// FromTemplate is set if Spec differs from the settings that the binary passes to solotick.Start.
 	FromTemplate bool
+	// NonJob is set for a Lambda function that is not a job. Its Env can contain [schema.LockTable].
+	NonJob bool
 
 	adopted *Adopted // set if a Go function calls solotick.Wrap
 }
@@ -84,8 +89,8 @@ func (p *Project) Close() error {
 // Options configures [Load]. The zero value loads the Go jobs under the current directory.
 type Options struct {
 	Packages []string // `go list` patterns; the default is ./...
-	// Plain also accepts a Lambda function that is not a job, if Packages names it without a wildcard.
-	Plain bool
+	// AllowNonJob also accepts a Lambda function that is not a job, if Packages names it without a wildcard.
+	AllowNonJob bool
 	// PrebuiltDir replaces Packages with prebuilt binaries at <name>/bootstrap. A binary that gives
 	// no job description is named after its directory.
 	PrebuiltDir string
@@ -164,7 +169,7 @@ type program struct {
 	files       snapshot          // source files of a non-Go job
 	started     bool              // the binary could be started to read its job description
 	wraps       bool              // the binary contains solotick.Wrap
-	plain       bool              // a Lambda function that is not a job
+	nonJob      bool              // a Lambda function that is not a job
 	description *describe.Program // nil if the program did not call Start
 	note        string            // message for the user
 	skipped     bool              // the note was set by skip
@@ -386,7 +391,11 @@ func (l *loader) validateSpec(p program) error {
 	spec.Lease = cmp.Or(l.Lease, spec.Lease, job.DefaultLease)
 	spec.Timeout = cmp.Or(spec.Timeout, job.DefaultTimeout)
 	*spec = spec.WithDefaults()
-	if err := spec.Validate(); err != nil && !p.plain { // without a lease, any timeout is enough
+	if p.nonJob { // the rules for a job's name and timeout do not apply
+		return nil
+	}
+
+	if err := spec.Validate(); err != nil {
 		return textfile.Errorf("%s: %w", p.name, err)
 	}
 	return nil

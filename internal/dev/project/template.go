@@ -52,18 +52,28 @@ func (in *input) addSchema(text []byte, file string, parameters map[string]strin
 		in.notes = append(in.notes, file+": "+note)
 	}
 	for name, j := range s.Jobs {
-		if templateEnv {
-			j.AcceptWithheld()
-		}
-		for _, variables := range []map[string]string{j.Settings, j.Others} { // drop variables that could point the SDK at a real account
-			maps.DeleteFunc(variables, func(name, _ string) bool { return reservedNames.MatchString(name) || NoAccount()[name] != "" })
-		}
+		selectVariables(&j, templateEnv)
 		if w := j.Wrapped; w != nil && w.Code != "" && !hasModule(w.Code, w.Runtime, w.Handler) {
 			useBuildOutput(w, name, file, parameters)
 		}
 		s.Jobs[name] = j
 	}
+	for id, f := range s.Functions {
+		selectVariables(&f.JobSettings, templateEnv)
+		s.Functions[id] = f
+	}
 	return in.schema.Merge(s)
+}
+
+// selectVariables applies --template-env to a template's function, and drops the variables that
+// could point the SDK at a real account.
+func selectVariables(j *schema.JobSettings, templateEnv bool) {
+	if templateEnv {
+		j.AcceptWithheld()
+	}
+	for _, variables := range []map[string]string{j.Settings, j.Others} {
+		maps.DeleteFunc(variables, func(name, _ string) bool { return reservedNames.MatchString(name) || NoAccount()[name] != "" })
+	}
 }
 
 // builtTemplate is the default output of `sam build`.

@@ -30,7 +30,7 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 			oversized = append(oversized, fmt.Errorf("%s: %w", p.name, err))
 			continue
 		}
-		p.function = Function{Spec: p.description.Job, About: p.about, Bootstrap: cmp.Or(p.installed, p.built), Env: env, Runtime: p.runtime}
+		p.function = Function{Spec: p.description.Job, About: p.about, Bootstrap: cmp.Or(p.installed, p.built), Env: env, Runtime: p.runtime, NonJob: p.nonJob}
 		switch d := p.deployment; {
 		case d != nil && d.adopted != nil:
 			p.function.adopted = d.adopted

@@ -21,8 +21,8 @@ import (
 type Schema struct {
 	Tables []dynamodb.CreateTableInput
 	Jobs   map[string]JobSettings // template jobs, by name
-	// Functions holds every function of the templates, even if it is not a job.
-	Functions []Function
+	// Functions holds every function of the templates by logical ID, even if it is not a job.
+	Functions map[string]Function
 	// Variables maps environment variable names to table names. It omits a variable that refers
 	// to different tables in different functions.
 	Variables map[string]string
@@ -34,15 +34,6 @@ type Schema struct {
 	// Notes are warnings about the file that [Read] parsed.
 	Notes []string
 }
-
-// Function is a template's function. Its name is the logical ID, without the CDK's hash.
-type Function struct {
-	Name string
-	JobSettings
-}
-
-// LockTable stands for the local lock table in the Tables of a [Function].
-const LockTable = "${SOLOTICK_LOCK_TABLE}"
 
 const expected = "expected `aws dynamodb create-table --cli-input-json` input, describe-table output, or a template such as template.yaml or cdk.out/STACK.template.json"
 
@@ -177,7 +168,6 @@ func (s *Schema) Add(other Schema) error {
 		}
 		s.Tables = append(s.Tables, t)
 	}
-	s.Functions = append(s.Functions, other.Functions...)
 	s.Skipped = append(s.Skipped, other.Skipped...)
 	s.References = append(s.References, other.References...)
 	if other.Variables != nil {
@@ -188,6 +178,12 @@ func (s *Schema) Add(other Schema) error {
 			s.Jobs = map[string]JobSettings{}
 		}
 		s.Jobs[name] = j
+	}
+	for id, f := range other.Functions {
+		if s.Functions == nil {
+			s.Functions = map[string]Function{}
+		}
+		s.Functions[id] = f
 	}
 	return nil
 }

@@ -121,10 +121,10 @@ func (t template) schema() (Schema, error) {
 		return Schema{}, err
 	}
 
-	locks := map[string]string{}
+	lockTables := map[string]bool{}
 	for _, f := range functions { // the playground creates its own lock table
 		if id := resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]); id != "" {
-			locks[id] = LockTable
+			lockTables[id] = true
 			delete(tables, id)
 		}
 	}
@@ -152,16 +152,13 @@ func (t template) schema() (Schema, error) {
 	s.References = slices.Concat(slices.Sorted(maps.Keys(t.Parameters)), slices.Sorted(maps.Keys(t.Resources)))
 
 	t.fallback = func(id string) string { return names[id] }
-	s.Jobs, s.Skipped, err = t.jobs(functions, schedules, func(value any) string { return tableOf(value, tables, names) })
+	tableName := func(value any) string { return tableOf(value, tables, names) }
+	s.Jobs, s.Skipped, err = t.jobs(functions, schedules, tableName)
 	if err != nil {
 		return Schema{}, err
 	}
 
-	for id, f := range functions {
-		j, _ := t.job(id, f) // t.jobs reports any error
-		t.classifyVariables(&j, f, func(value any) string { return cmp.Or(locks[resourceID(value)], tableOf(value, tables, names)) })
-		s.Functions = append(s.Functions, Function{hash.ReplaceAllString(id, ""), j})
-	}
+	s.Functions = t.functions(functions, lockTables, tableName)
 	return s, nil
 }
 
