@@ -30,8 +30,12 @@
 // again and forwarded. A write that cannot be fenced is rejected unless [Config.Unfenced]
 // lists it. Writes outside a run are rejected.
 //
-// Within a run, an SDK's retries of a PutItem, UpdateItem or DeleteItem apply once. If the client of
-// such a write or of a batch disconnects, only a request that was already sent to DynamoDB finishes.
+// Within a run, an SDK's retries of a fenced PutItem, UpdateItem or DeleteItem apply once if they have
+// an invocation ID. If the client of such a write or of a batch disconnects, only a request that was
+// already sent to DynamoDB finishes.
+//
+// An exempt write is forwarded after a lease check that starts after the write has arrived.
+// Concurrent exempt writes share that check. An SDK's retry can repeat an exempt write.
 //
 // clients/README.md lists the limits of the API and the fence.
 package runapi

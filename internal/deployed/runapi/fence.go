@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -98,41 +97,7 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 		return err
 	}
 
-	// The write is exempt from fencing. Check the lease anyway, to detect a process that stalled
-	// and lost the lock.
-	if err := run.checkLease(); err != nil {
-		return err
-	}
-
-	ctx, cancel := context.WithCancel(r.Context())
-	defer cancel()
-	defer context.AfterFunc(run.ctx, cancel)() // cancel the request when the run ends, because the run waits for it
-	return s.upstream.forward(w, r.WithContext(ctx), body)
-}
-
-// leaseChecks numbers the lease checks of exempt writes.
-type leaseChecks struct {
-	turn    chan struct{} // holds one value during a check
-	started atomic.Int64
-	passed  int64 // the newest check that has passed; guarded by turn
-}
-
-// checkLease returns nil if a check that started after the call has passed. Concurrent writes share that check.
-// Otherwise, they would wait in the lease's queue until their clients time out, and the retries would repeat them.
-func (s *activeRun) checkLease() error {
-	earlier := s.checks.started.Load()
-	s.checks.turn <- struct{}{}
-	defer func() { <-s.checks.turn }()
-	if s.checks.passed > earlier {
-		return nil
-	}
-
-	n := s.checks.started.Add(1)
-	if err := s.run.Write(s.ctx); err != nil {
-		return err
-	}
-	s.checks.passed = n
-	return nil
+	return s.forwardExempt(w, r, run, body)
 }
 
 // isReadOnly reports whether a request is read-only.

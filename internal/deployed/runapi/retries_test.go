@@ -22,14 +22,20 @@ const (
 	slowResponse  = 3 * time.Second // below the lease's timeout for a request
 )
 
-// duringRun calls a test during a run, in virtual time. The server has no socket.
+// newFixtureWithoutSocket returns a fixture for virtual time. Send its requests with [fixture.attempt].
+func newFixtureWithoutSocket(t *testing.T) *fixture {
+	t.Helper()
+	w, cfg := newTables(t)
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	w.server = &Server{cfg: cfg, upstream: &upstream{cfg.Client.Options()}, slots: make(chan struct{}, maxRequests)}
+	return w
+}
+
+// duringRun calls a test during a run, in virtual time.
 func duringRun(t *testing.T, test func(w *fixture, run *singleton.Run)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w, cfg := newTables(t)
-		cfg.Logger = slog.New(slog.DiscardHandler)
-		w.server = &Server{cfg: cfg, upstream: &upstream{cfg.Client.Options()}, slots: make(chan struct{}, maxRequests)}
-
+		w := newFixtureWithoutSocket(t)
 		w.mustComplete(func(run *singleton.Run) { test(w, run) })
 	})
 }

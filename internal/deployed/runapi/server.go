@@ -115,7 +115,7 @@ type activeRun struct {
 	fenced atomic.Int64 // DynamoDB requests that reached the fence
 
 	retries    retries
-	checks     leaseChecks
+	leaseCheck *sharedCheck // for exempt writes
 	rejections rejections
 	loop       loop
 	loopCtx    context.Context // like ctx, but also has the handler's deadline and cancellation
@@ -137,7 +137,7 @@ func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() e
 		cancelRequests()
 		cancelLoop()
 	}
-	current := &activeRun{run: run, ctx: ctx, loopCtx: loopCtx, checks: leaseChecks{turn: make(chan struct{}, 1)}}
+	current := &activeRun{run: run, ctx: ctx, loopCtx: loopCtx, leaseCheck: newSharedCheck()}
 	s.mu.Lock()
 	s.current = current
 	s.mu.Unlock()
