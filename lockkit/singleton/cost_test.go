@@ -14,12 +14,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/repo/cost"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -41,6 +43,20 @@ func TestItemStaysUnderOneKilobyte(t *testing.T) {
 				t.Errorf("cursor of %d bytes: item has %d bytes and costs %d units, want %d units", cursor, with, got, units)
 			}
 		}
+	}
+}
+
+// Failed reruns are not part of a healthy item. Their full list adds at most two write units.
+func TestItemStaysUnderThreeKilobytesWithFullRedoList(t *testing.T) {
+	_, most := largestItem(t, job.Spec{Name: strings.Repeat("n", 32)})
+
+	var list wire.RedoList
+	for i := range 200 {
+		list = list.Add(time.Now().Add(time.Duration(i)*time.Hour), time.Now())
+	}
+
+	if with := most + size(lockkit.Item{wire.AttrRedo: list.Value()}); with > 3*1024 {
+		t.Errorf("the item has up to %d bytes", with)
 	}
 }
 
@@ -109,9 +125,40 @@ func valueSize(v types.AttributeValue) int {
 		return (len(v.Value)+1)/2 + 1
 	case *types.AttributeValueMemberM:
 		return 3 + len(v.Value) + size(v.Value)
+	case *types.AttributeValueMemberL:
+		sum := 3 + len(v.Value)
+		for _, element := range v.Value {
+			sum += valueSize(element)
+		}
+		return sum
 	default:
 		return 1
 	}
+}
+
+// Each tick of a backfill acquires the lock, records its start and releases the lock.
+func TestRequestsPerTickOfBackfill(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.process("a")
+		res, err := w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
+		w.want(res, err, singleton.Completed)
+
+		for _, age := range []time.Duration{2 * time.Hour, time.Hour, 0} {
+			tick := w.scheduled(-age)
+			tick.Source = events.KindManual
+			tick.Force = true
+			tick.Rerun = "backfill"
+
+			w.db.ResetRequests()
+			res, err := w.invoke(p, spec, tick, sleepsFor(0))
+			w.want(res, err, singleton.Completed)
+			w.requests("WWW")
+		}
+
+		if list := w.db.Item(table, w.key())["redo"]; list != nil {
+			t.Errorf("the item has the redo list %v, want none", list)
+		}
+	})
 }
 
 // A normal tick costs two requests. A duplicate or paused tick costs one.

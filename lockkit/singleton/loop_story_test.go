@@ -282,6 +282,9 @@ func (y *story) state(name string) string {
 			text += " from " + cursorName(u.Cursor)
 		}
 	}
+	for _, r := range s.Redo {
+		text += fmt.Sprint(", redo ", r.Tick.Day())
+	}
 	if i := s.Ignored; i != nil && i.AfterCommit {
 		text += fmt.Sprintf(", after commit %d: %.30s", i.Tick.Day(), i.Err)
 	} else if i != nil {

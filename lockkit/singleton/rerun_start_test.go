@@ -68,13 +68,21 @@ func TestRerunRecordsStart(t *testing.T) {
 			},
 			outcomes: "failed", effects: "p0 rerun(,) writes:1", state: "done 1",
 		},
+		"in the redo list, if another tick has a position": {
+			play: func(y *story) {
+				y.once(shortJob, dueOn(2), returnsNil)
+				y.leaveRerun()
+				y.failEarly(forcedOn(2, "r2"))
+			},
+			outcomes: "completed failed", effects: "p0 rerun(r1,1) writes:1", state: "done 2, cursor 1, redo 2",
+		},
 		"gives up the position of its gap, but not that of another tick's rerun": {
 			play: func(y *story) {
 				y.deliver(shortJob, dueOn(2), y.leavesLoop())
 				y.leaveRerun()
 				y.failEarly(forcedOn(2, restartID))
 			},
-			outcomes: "out_of_time completed+gap failed", effects: "p0 p0 rerun(r1,1) writes:1", state: "done 2, cursor 1, gap 1-2, undone 1-2",
+			outcomes: "out_of_time completed+gap failed", effects: "p0 p0 rerun(r1,1) writes:1", state: "done 2, cursor 1, gap 1-2, undone 1-2, redo 2",
 		},
 	})
 }
@@ -106,14 +114,6 @@ func TestRunWritesNothingEarly(t *testing.T) {
 				y.failEarly(forcedOn(2, "r1"))
 			},
 			outcomes: "out_of_time completed+gap failed", effects: "p0 writes:0", state: "done 2, gap 1-2, undone 1-2 from 1",
-		},
-		"another tick has a position": {
-			play: func(y *story) {
-				y.once(shortJob, dueOn(2), returnsNil)
-				y.leaveRerun()
-				y.failEarly(forcedOn(2, "r2"))
-			},
-			outcomes: "completed failed", effects: "p0 rerun(r1,1) writes:1", state: "done 2, cursor 1",
 		},
 	})
 }

@@ -171,11 +171,11 @@ func TestDiscardedRerunWithdrawsKeptPosition(t *testing.T) {
 	}
 	withLoop := otherRerun(func(y *story) singleton.Work { return y.pages(2, 0) })
 	playCases(t, map[string]resumeCase{
-		"rerun with a loop":    discards(withdrawn, 3, withLoop),
-		"rerun without a loop": discards(withdrawn, 3, otherRerun(func(*story) singleton.Work { return returnsNil })),
+		"rerun with a loop":    discards(withdrawn+", redo 2", 3, withLoop),
+		"rerun without a loop": discards(withdrawn+", redo 2", 3, otherRerun(func(*story) singleton.Work { return returnsNil })),
 		"cleared cursor":       discards(withdrawn, 3, (*story).clearCursor),
 		"rerun wrote no page":  discards(withdrawn+" from 1", 1, withLoop),
-		"rerun crashes after its first checkpoint": discards("done 2, cursor 1, gap 1-2, undone 1-2", 3, func(y *story) {
+		"rerun crashes after its first checkpoint": discards("done 2, cursor 1, gap 1-2, undone 1-2, redo 2", 3, func(y *story) {
 			y.once(longJob, forcedOn(1, "r2"), y.pages(2, 0, y.failsOnce(1, err503)))
 		}),
 	})

@@ -72,10 +72,10 @@ type Plan struct {
 	Discards  time.Time  // for Rerun: the tick of another rerun whose cursor this run replaces
 	Split     wire.Split // for Rerun: set if the rerun keeps the tick's partition count
 
-	StartsOver bool          // for Rerun: the write of [Plan.StartOver] must precede the handler
-	Redo       wire.RedoList // for Rerun: the redo attribute while this run is unfinished
+	StartsOver bool // for Rerun: the write of [Plan.StartOver] must precede the handler
 
 	resumesFinal bool // an earlier run has finished the main handler
+	repeatsAll   bool // for Rerun: the run starts at the beginning of its interval
 }
 
 // Plan decides what the run does, given the item that its acquire found. On error it returns a

@@ -56,7 +56,7 @@ type Cursor struct { //nolint:recvcheck // only decoding takes a pointer
 	Lap   Lap
 	Split Split
 
-	Saved time.Time // when the checkpoint was sent; set only with FinishWithin, and for a rerun
+	Saved time.Time // when the checkpoint was sent; set only with FinishWithin. For a rerun: when its run began
 	Open  Open      // set if the tick runs as partitions
 	Wait  Wait
 }

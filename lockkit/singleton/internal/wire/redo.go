@@ -18,10 +18,11 @@ const maxRedo = 50
 // Redo is a tick whose forced rerun has started and not completed.
 type Redo struct {
 	Tick time.Time
-	At   time.Time // the rerun's last checkpoint, or else when the tick was added to the list
+	At   time.Time // when that rerun last ran
 }
 
-// RedoList has the unfinished reruns for which the rerun attribute has no room, oldest entry first.
+// RedoList has the unfinished reruns for which the rerun attribute has no room, oldest entry first. Its methods
+// return copies. They compare ticks by their minute, because a rule fires at any second.
 type RedoList []Redo
 
 // ReadRedo decodes the redo attribute. It omits malformed entries.
@@ -36,30 +37,28 @@ func ReadRedo(item lockkit.Item) (list RedoList) {
 	return list
 }
 
-// Value encodes the list.
+// Value encodes the newest maxRedo entries.
 func (l RedoList) Value() types.AttributeValue {
-	values := make([]types.AttributeValue, len(l))
-	for i, r := range l {
-		values[i] = &types.AttributeValueMemberM{Value: lockkit.Item{KeyTick: timeValue(r.Tick), KeyAt: timeValue(r.At)}}
+	var values []types.AttributeValue
+	for _, r := range l[max(len(l)-maxRedo, 0):] {
+		values = append(values, &types.AttributeValueMemberM{Value: lockkit.Item{KeyTick: timeValue(r.Tick), KeyAt: timeValue(r.At)}})
 	}
 	return &types.AttributeValueMemberL{Value: values}
 }
 
-// Add returns a copy of l with a tick. If the list is full, it loses its oldest entry.
-func (l RedoList) Add(tick, now time.Time) RedoList {
-	l = append(l.Without(tick), Redo{Tick: tick, At: now})
-	return l[max(len(l)-maxRedo, 0):]
+// Add makes a tick the newest entry.
+func (l RedoList) Add(tick, at time.Time) RedoList {
+	return append(l.Without(tick), Redo{Tick: tick, At: at})
 }
 
-// Without returns a copy of l without a tick. The tick stands for its whole minute, because a rule fires at any second.
+// Without removes a tick.
 func (l RedoList) Without(tick time.Time) RedoList {
-	minute := tick.Truncate(time.Minute)
-	return slices.DeleteFunc(slices.Clone(l), func(r Redo) bool { return r.Tick.Truncate(time.Minute).Equal(minute) })
+	return slices.DeleteFunc(slices.Clone(l), func(r Redo) bool { return minuteOf(r.Tick).Equal(minuteOf(tick)) })
 }
 
-// WithoutInterval returns a copy of l without the ticks of the interval (since, tick]. A tick within a minute of
-// since stays, because it can be the same firing. A zero since can mean that the start is unknown, so it selects only tick.
+// WithoutInterval removes the ticks of the interval (since, tick].
 func (l RedoList) WithoutInterval(since, tick time.Time) RedoList {
-	covered := func(r Redo) bool { return !since.IsZero() && r.Tick.Sub(since) >= time.Minute && r.Tick.Before(tick) }
-	return slices.DeleteFunc(l.Without(tick), covered)
+	return slices.DeleteFunc(l.Without(tick), func(r Redo) bool { return minuteOf(r.Tick).After(since) && r.Tick.Before(tick) })
 }
+
+func minuteOf(tick time.Time) time.Time { return tick.Truncate(time.Minute) }
