@@ -22,12 +22,17 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestRandomScripts(t *testing.T) {
+func TestRandomScripts(t *testing.T) { playRandomScripts(t, 110, generate) }
+
+func TestRandomCarelessScripts(t *testing.T) { playRandomScripts(t, 55, generateCareless) }
+
+func playRandomScripts(t *testing.T, count int, scriptOf func(seed uint64) string) {
+	t.Helper()
 	slow.SkipIfRace(t)
 	first := seed.First(t)
-	for i := range uint64(seed.Cases(t, 110)) {
+	for i := range uint64(seed.Cases(t, count)) {
 		t.Run(fmt.Sprint("seed ", first+i), func(t *testing.T) {
-			requireRightData(t, play(t, parseScript(t, generate(first+i))))
+			requireRightData(t, play(t, parseScript(t, scriptOf(first+i))))
 		})
 	}
 }

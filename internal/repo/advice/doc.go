@@ -14,6 +14,9 @@
 // ago, and that rerun fails in its loop. Then the next scheduled tick runs. Two healthy ticks precede every
 // script. The file script_test.go defines the words, and job_test.go defines the kinds of job.
 //
+// One random generator has a careful operator. In the other, the operator passes --yes, reuses outdated commands
+// and abandons ranges.
+//
 // This command plays one script and prints its transcript. If the script fails, it is shortened first.
 //
 //	go test ./internal/repo/advice -v -run TestCases -script 'pages why force:1!fail@in tick'

@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -12,8 +13,9 @@ type weights map[string]int
 
 // A generator draws the steps that apply to one kind of job.
 type generator struct {
-	random  *rand.Rand
-	hasLoop bool
+	random   *rand.Rand
+	hasLoop  bool
+	hasItems bool // the loop can skip an item
 
 	runs    weights // actions that can start an incident
 	repairs weights // actions that react to an incident
@@ -22,10 +24,15 @@ type generator struct {
 	places  weights
 }
 
-// generate returns a seed's script, which has 3 to 7 steps. Consecutive seeds cycle through the kinds of job.
-func generate(seed uint64) string {
+// kindOf returns a seed's key in jobKinds. Consecutive seeds cycle through the kinds.
+func kindOf(seed uint64) string {
 	kinds := slices.Sorted(maps.Keys(jobKinds))
-	kind := kinds[seed%uint64(len(kinds))]
+	return kinds[seed%uint64(len(kinds))]
+}
+
+// generate returns a seed's script, which has 3 to 7 steps.
+func generate(seed uint64) string {
+	kind := kindOf(seed)
 	g := newGenerator(seed, jobKinds[kind])
 	preferred := sources[g.random.IntN(len(sources))]
 
@@ -38,15 +45,35 @@ func generate(seed uint64) string {
 	return strings.Join(words, " ")
 }
 
+// generateCareless returns a seed's script in which the operator forces ticks without finishing earlier reruns.
+func generateCareless(seed uint64) string {
+	kind := kindOf(seed)
+	g := newGenerator(seed, jobKinds[kind])
+	preferred := sources[g.random.IntN(len(sources))]
+
+	words := []string{kind, string(preferred)}
+	for range 2 {
+		words = append(words, g.pick(weights{"tick": 3, "miss": 2}))
+	}
+	if g.percent(60) {
+		words = append(words, fmt.Sprintf("yesrange:%d!fail@%s", 1+g.random.IntN(3), g.pick(g.places)))
+	}
+	for range 2 + g.random.IntN(4) {
+		words = append(words, g.carelessStep())
+	}
+	return strings.Join(words, " ")
+}
+
 func newGenerator(seed uint64, kind jobKind) *generator {
 	g := &generator{
-		random:  rand.New(rand.NewPCG(seed, 0)),
-		hasLoop: kind.loop != noLoop,
-		runs:    weights{"tick": 6, "force": 1, "force:1": 1, "restart": 1, "backfill:1": 1, "backfill:2": 1},
-		repairs: weights{"advice": 4, "run": 1, "run:1": 1, "from:1": 1, "due": 1, "restart": 1, "restart:1": 1, "resume": 1},
-		edits:   weights{"skip": 3, "skipto": 1, "release": 1},
-		faults:  weights{"fail@": 3, "kill@": 1, "stop@": 1},
-		places:  weights{"before": 2, "before+": 1},
+		random:   rand.New(rand.NewPCG(seed, 0)),
+		hasLoop:  kind.loop != noLoop,
+		hasItems: kind.loop == itemsLoop || kind.loop == calendarLoop,
+		runs:     weights{"tick": 6, "force": 1, "force:1": 1, "restart": 1, "backfill:1": 1, "backfill:2": 1},
+		repairs:  weights{"advice": 4, "run": 1, "run:1": 1, "from:1": 1, "due": 1, "restart": 1, "restart:1": 1, "resume": 1},
+		edits:    weights{"skip": 3, "skipto": 1, "release": 1},
+		faults:   weights{"fail@": 3, "kill@": 1, "stop@": 1},
+		places:   weights{"before": 2, "before+": 1},
 	}
 
 	// A plain function would repeat its period: see "Run a job now" in docs/operations.md.
@@ -58,7 +85,7 @@ func newGenerator(seed uint64, kind jobKind) *generator {
 		maps.Copy(g.faults, weights{"fail@": 4, "kill@": 2, "yield": 1, "quit": 1})
 		maps.Copy(g.places, weights{"in": 3, "in+": 1, "after": 2})
 	}
-	if kind.loop == itemsLoop || kind.loop == calendarLoop {
+	if g.hasItems {
 		maps.Copy(g.repairs, weights{"skipped": 1, "skipped:1": 1, "resend": 1})
 		g.edits["skipitem"] = 2
 		g.faults["bad@in"] = 2
@@ -87,7 +114,32 @@ func (g *generator) stepAfter(previous string) string {
 		return g.pick(actions)
 	}
 
-	word := g.pick(actions) + "!" + g.pick(g.faults)
+	return g.pick(actions) + g.pickFault(g.faults)
+}
+
+// carelessStep draws a step of generateCareless. Half of the steps have a fault.
+func (g *generator) carelessStep() string {
+	actions := weights{"yes": 4, "yesrange": 3, "force": 1, "backfill": 1, "earlier": 4, "rest": 2, "tick": 2, "dup": 1, "advice": 1}
+	faults := weights{"fail@": 6, "kill@": 1, "stop@": 1}
+	if g.hasItems {
+		actions["skipped"] = 1
+		faults["bad@in"] = 1
+	}
+	maxAges := map[string]int{"yes": 3, "yesrange": 3, "force": 3, "backfill": 3, "earlier": 2, "dup": 1, "skipped": 1}
+
+	word := g.pick(actions)
+	if maxAge := maxAges[word]; maxAge > 0 {
+		word += fmt.Sprintf(":%d", g.random.IntN(maxAge+1))
+	}
+	if g.percent(50) {
+		word += g.pickFault(faults)
+	}
+	return word
+}
+
+// pickFault returns the part of a step that starts with "!".
+func (g *generator) pickFault(faults weights) string {
+	word := "!" + g.pick(faults)
 	if strings.HasSuffix(word, "@") {
 		word += g.pick(g.places)
 	}

@@ -19,16 +19,18 @@ import (
 // decisions depend only on what solotick prints, never on the job's data.
 type operator struct {
 	reader
-	sim    *simulation.Installation
-	job    *reportJob
-	audit  audit
-	source source
+	sim     *simulation.Installation
+	job     *reportJob
+	audit   audit
+	retries replacedRetries
+	source  source
 
 	usedSource    bool   // the preferred source has supplied a command
 	lastRunOutput string // of the latest run command, until the operator follows it
 	cautious      bool   // the current command may be outdated, so the operator declines if it has already run
 
-	falselyCompleted []row // of the ticks that failed checkCompletions
+	falselyCompleted   []row // of the ticks that failed checkCompletions
+	missingAfterResume []row // not in the table after a --resume command for their ticks succeeded
 
 	// intercept, if set, receives each request of a command. If it returns a response, the request is not sent.
 	intercept func(*http.Request) *http.Response
@@ -47,6 +49,12 @@ func (o *operator) runOwnCommand(action string, hour int) {
 		o.rerun(line, hours{hour, hour})
 	case "backfill":
 		o.rerun(line, hours{hour, hourOf(time.Now())})
+	case "yes":
+		o.rerun(line, hours{hour, hour})
+		o.acceptDiscard()
+	case "yesrange":
+		o.rerun(line, hours{hour, hourOf(time.Now())})
+		o.acceptDiscard()
 	case "clear", "rewind", "skip", "skipto":
 		o.editProgress(line)
 	default:
@@ -118,6 +126,10 @@ func (o *operator) shell(line string) simulation.Output {
 	o.checkCompletions(out.Stdout)
 	if strings.Contains(line, "--skipped") {
 		o.audit.exemptItemsOfOtherTicks(before, o.job.store.snapshot())
+		o.retries.noteRetry(before, o.job.store.snapshot())
+	}
+	if hour, found := o.discardedHour(out.Stderr); found && strings.Contains(line, "--yes") {
+		o.retries.noteDiscard(before, hour)
 	}
 	return out
 }

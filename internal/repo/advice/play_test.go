@@ -67,6 +67,7 @@ func (in incident) play(steps []step) problem {
 		in.playStep(s)
 	}
 
+	in.exemptReplacedRetries()
 	if !in.repair() {
 		return problem{summary: "the advice does not end"}
 	}
@@ -82,6 +83,10 @@ func (in incident) play(steps []step) problem {
 
 	if rows := in.operator.falselyCompleted; len(rows) > 0 {
 		return problem{"a command reported rows that the handler had not done", rows}
+	}
+	skipsItems := slices.ContainsFunc(steps, func(s step) bool { return s.fault.effect == skipsItem })
+	if rows := in.operator.missingAfterResume; len(rows) > 0 && !skipsItems {
+		return problem{"a printed --resume command succeeded while rows were missing", rows}
 	}
 	if in.sim.Shell("status report --check").Code != 0 {
 		return problem{summary: "the job is unhealthy, but no command is printed"}
@@ -103,6 +108,10 @@ func (in incident) playStep(s step) {
 	case "miss":
 	case "advice":
 		in.operator.followAdvice()
+	case "earlier":
+		in.operator.runResumeCommand(s.age)
+	case "rest":
+		in.operator.forceRestOfRange()
 	default:
 		in.operator.runOwnCommand(s.action, hour)
 	}

@@ -46,6 +46,8 @@ var ownCommands = map[string]string{
 	"resend":   "run report --tick TICK --force --resend",
 	"from":     "run report --from DUE",
 	"backfill": "run report --from DUE --force",
+	"yes":      "run report --tick TICK --force --yes",
+	"yesrange": "run report --from DUE --force --yes",
 	"skipped":  "run report --tick TICK --skipped",
 	"due":      "run --due",
 	"pause":    "pause report --reason test",
@@ -59,10 +61,12 @@ var ownCommands = map[string]string{
 }
 
 var otherActions = []string{
-	"tick",   // the trigger delivers the next tick
-	"miss",   // the next tick is due, but is not delivered
-	"dup",    // the trigger delivers the selected tick again
-	"advice", // the operator follows the advice once
+	"tick",    // the trigger delivers the next tick
+	"miss",    // the next tick is due, but is not delivered
+	"dup",     // the trigger delivers the selected tick again
+	"advice",  // the operator follows the advice once
+	"earlier", // the operator runs a printed --resume command; the age is the number of newer ones
+	"rest",    // the operator abandons the failed tick of the last range, and forces the later ticks with --yes
 }
 
 // A fault has the form EFFECT[@PLACE[+]]. The zero value is a healthy handler.

@@ -19,6 +19,7 @@ const (
 	alreadyRan                    // this command may be outdated
 	offersResume                  // the prompt needs "resume" or "restart"
 	finishFirst                   // the next command must precede this command
+	discardsRerun                 // the command has replaced the preceding tick's rerun
 	resumeJobFirst                // the job is paused
 	upstreamFirst                 // the upstream job must complete the tick
 	leavesGap                     // the edit has abandoned ticks
@@ -32,8 +33,11 @@ var phrases = map[string]meaning{
 	"repeats any work": repeatsWork,
 	"repeats all":      repeatsWork,
 
-	"position that it has kept": keepsWork,
-	"resumes at its position":   keepsWork,
+	"position that it has kept":  keepsWork,
+	"resumes at its position":    keepsWork,
+	"which this command resumes": keepsWork,
+
+	"which this command discards": discardsRerun,
 
 	"already rerun":        alreadyRan,
 	"already run manually": alreadyRan,
@@ -80,6 +84,20 @@ func (r *reader) completedHours(text string) (completed []int) {
 		}
 	}
 	return completed
+}
+
+// unfinishedRerun matches a warning about an unfinished rerun, and captures the tick's hour.
+var unfinishedRerun = regexp.MustCompile(`unfinished rerun of tick \S+ (\d\d):.*`)
+
+// discardedHour returns the hour of the tick whose rerun a command's output calls discarded.
+func (r *reader) discardedHour(text string) (hour int, found bool) {
+	for _, match := range unfinishedRerun.FindAllStringSubmatch(text, -1) {
+		if r.says(match[0], discardsRerun) {
+			hour, _ = strconv.Atoi(match[1]) // the pattern matches only digits
+			return hour, true
+		}
+	}
+	return 0, false
 }
 
 // An instruction is a printed command.
