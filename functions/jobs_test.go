@@ -29,8 +29,11 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 
 func TestSamplesStateTheirSettings(t *testing.T) {
 	for _, spec := range samples.Jobs() {
-		if err := spec.Validate(); err != nil || spec.Schedule == "" || spec.Timeout == 0 || spec.ExpectedInterval == 0 {
-			t.Errorf("%+v, %v: want a valid job with Schedule, Timeout and ExpectedInterval", spec, err)
+		if err := spec.Validate(); err != nil {
+			t.Errorf("%s: %v", spec.Name, err)
+		}
+		if spec.Schedule == "" || spec.Timeout == 0 || spec.ExpectedInterval == 0 {
+			t.Errorf("got %+v, want a sample that shows Schedule, Timeout and ExpectedInterval", spec)
 		}
 	}
 }

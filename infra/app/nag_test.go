@@ -11,7 +11,6 @@ import (
 	"github.com/cdklabs/cdk-nag-go/cdknag/v2"
 
 	"github.com/solotick/solotick/infra/app"
-	"github.com/solotick/solotick/internal/repo/samples"
 )
 
 // accepted lists the cdk-nag findings that are suppressed, with reasons.
@@ -32,10 +31,7 @@ func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	context := *context(t)
 	context["@aws-cdk/core:annotationsInValidationReport"] = false // keeps annotations visible to assertions
 	a := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), Context: &context, BuiltinCloudFormationValidation: jsii.Bool(false)})
-	s, err := app.NewStack(a, "solotick-test", app.Props{Stage: app.Prod, Jobs: samples.Jobs(), Functions: stubFunctions(t, samples.Jobs())})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := stackIn(t, a, "solotick-test", app.Props{Stage: app.Prod})
 	awscdk.Aspects_Of(a).Add(cdknag.NewAwsSolutionsChecks(nil), nil)
 	awscdk.Aspects_Of(a).Add(cdknag.NewServerlessChecks(nil), nil)
 	annotations := assertions.Annotations_FromStack(s)
@@ -43,9 +39,6 @@ func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	found := slices.Concat(*annotations.FindError(jsii.String("*"), assertions.Match_AnyValue()), *annotations.FindWarning(jsii.String("*"), assertions.Match_AnyValue()))
 	for _, f := range found {
 		place, data := *f.Id, f.Entry.Data //nolint:staticcheck // the assertions package returns this deprecated type
-		if isUsers(strings.NewReplacer("/solotick-test/", "", "/", "", "-", "").Replace(place)) {
-			continue
-		}
 		text, _ := data.(string)
 		rule, _, _ := strings.Cut(text, ":")
 		i := slices.IndexFunc(accepted, func(a struct{ rule, on, reason string }) bool {

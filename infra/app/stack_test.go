@@ -29,6 +29,7 @@ func TestTemplatePassesCDKValidation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, j := range functions.Jobs() {
 		if s.Node().TryFindChild(&j.Name) == nil {
 			t.Errorf("the stack lacks the job %s", j.Name)
@@ -203,9 +204,6 @@ func manyJobs(n int) []job.Spec {
 }
 
 func TestStackFitsTwentyJobs(t *testing.T) {
-	if usersFunctions() != nil {
-		t.Skip("the limit leaves no room for a user's resources; synthesis reports a full stack")
-	}
 	all := resources(t, template(t, stack(t, app.Props{Jobs: manyJobs(20)})))
 	if len(all) > 500 {
 		t.Errorf("the stack has %d resources, want at most 500", len(all))
@@ -217,10 +215,7 @@ func TestStackFitsTwentyJobs(t *testing.T) {
 func TestStagesShareNoMetric(t *testing.T) {
 	jobs := append(samples.Jobs(), manyJobs(1)...)
 	for _, id := range []string{"solotick-dev", "solotick-prod"} {
-		s, err := app.NewStack(newApp(t, false), id, app.Props{Functions: stubFunctions(t, jobs), Jobs: jobs})
-		if err != nil {
-			t.Fatal(err)
-		}
+		s := stackIn(t, newApp(t, false), id, app.Props{Jobs: jobs})
 		names := regexp.MustCompile(`Solotick[^"\\]*`).FindAllString(string(template(t, s)), -1)
 		for _, name := range names {
 			if name != "Solotick/"+id {
@@ -253,11 +248,7 @@ func TestNewStackRejectsInvalidProps(t *testing.T) {
 
 // `solotick up --schema` must be able to read the synthesized template.
 func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
-	wrapper := t.TempDir()
-	if err := writeExecutable(filepath.Join(wrapper, "solotick"), []byte("#!/bin/sh\n")); err != nil {
-		t.Fatal(err)
-	}
-	text := template(t, stack(t, app.Props{Languages: &app.Languages{Wrapper: wrapper, Sources: "functions", MailFrom: "shop@example.com", MailTo: "team@example.com"}}))
+	text := template(t, stack(t, app.Props{Languages: &app.Languages{Wrapper: stubWrapper(t), Sources: "functions", MailFrom: "shop@example.com", MailTo: "team@example.com"}}))
 	read, err := schema.Read(text)
 	if err != nil {
 		t.Fatal(err)

@@ -2,10 +2,8 @@ package app_test
 
 import (
 	"encoding/json"
-	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"sync"
 	"testing"
 
@@ -22,31 +20,16 @@ import (
 // TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
 	awsenv.ClearLocal()
-	if err := os.Chdir("../.."); err != nil { // the CDK runs the app beside cdk.json
+
+	// The CDK runs the app in the directory of cdk.json, and a user's Entry is relative to that directory.
+	if err := os.Chdir("../.."); err != nil {
 		panic(err)
 	}
+
 	code := m.Run()
 	jsii.Close()
 	os.Exit(code)
 }
-
-// sampleID matches the logical IDs of the samples' resources, and their paths without separators.
-var sampleID = regexp.MustCompile(`^(Locks|Observer|Monitoring|Manifest|CheckRole|job\d|ordersweeper|nightlyreport|cacherefresh|maildigest|ordersexport|` +
-	`(Orders|Reports|Exports|Bus|Alarms)(Policy)?([0-9A-F]{8}|Resource)$)`)
-
-// usersFunctions returns the names of the functions that a user added to this clone.
-var usersFunctions = sync.OnceValue(func() (names []string) {
-	programs, _ := filepath.Glob("functions/*/main.go")
-	for _, path := range programs {
-		if samples.AddedByUser(filepath.ToSlash(path)) {
-			names = append(names, filepath.Base(filepath.Dir(path)))
-		}
-	}
-	return names
-})
-
-// isUsers reports whether a user added a resource. In a clone that has only the samples, the tests cover every resource.
-func isUsers(id string) bool { return usersFunctions() != nil && !sampleID.MatchString(id) }
 
 // stubFunctions returns a directory with a stub executable for every function.
 func stubFunctions(t *testing.T, jobs []job.Spec) string {
@@ -63,6 +46,16 @@ func stubFunctions(t *testing.T, jobs []job.Spec) string {
 		if err := writeExecutable(filepath.Join(dir, name, "bootstrap"), []byte("#!/bin/sh\necho "+name)); err != nil {
 			t.Fatal(err)
 		}
+	}
+	return dir
+}
+
+// stubWrapper returns a directory with a stub of the wrapper.
+func stubWrapper(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := writeExecutable(filepath.Join(dir, "solotick"), []byte("#!/bin/sh\n")); err != nil {
+		t.Fatal(err)
 	}
 	return dir
 }
@@ -86,16 +79,26 @@ func newApp(t *testing.T, validate bool) awscdk.App {
 	return awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), Context: context(t), BuiltinCloudFormationValidation: jsii.Bool(validate)})
 }
 
-// stack returns a stack whose jobs default to the samples.
+// stack returns the stack without a user's additions. Its jobs default to the samples.
 func stack(t *testing.T, props app.Props) awscdk.Stack {
+	t.Helper()
+	return stackIn(t, newApp(t, false), "solotick-test", props)
+}
+
+// stackIn is like [stack], with the caller's app and stack ID.
+func stackIn(t *testing.T, a awscdk.App, id string, props app.Props) awscdk.Stack {
 	t.Helper()
 	if props.Jobs == nil {
 		props.Jobs = samples.Jobs()
 	}
 	props.Functions = stubFunctions(t, props.Jobs)
-	s, err := app.NewStack(newApp(t, false), "solotick-test", props)
+	s, err := app.NewStack(a, id, props)
 	if err != nil {
 		t.Fatal(err)
+	}
+
+	if usersFunctions() != nil { // otherwise the tests cover every construct
+		removeUsersConstructs(s)
 	}
 	return s
 }
@@ -121,7 +124,6 @@ func resources(t *testing.T, template []byte) map[string]resource {
 	if err := json.Unmarshal(template, &parsed); err != nil {
 		t.Fatal(err)
 	}
-	maps.DeleteFunc(parsed.Resources, func(id string, _ resource) bool { return isUsers(id) })
 	return parsed.Resources
 }
 

@@ -107,7 +107,7 @@ func handlerSections(page, text string) (sections []string) {
 	return sections
 }
 
-// files returns the regular files that match the patterns. All paths start at the repository's root.
+// files returns the regular files that match the patterns, except users' functions. All paths start at the repository's root.
 func files(t *testing.T, patterns ...string) (paths []string) {
 	t.Helper()
 	for _, pattern := range patterns {
@@ -116,7 +116,9 @@ func files(t *testing.T, patterns ...string) (paths []string) {
 		for _, path := range matches {
 			info, err := os.Stat(path)
 			must(t, err)
-			if path = strings.TrimPrefix(path, root); info.Mode().IsRegular() && !samples.AddedByUser(path) {
+
+			path = strings.TrimPrefix(path, root)
+			if info.Mode().IsRegular() && !samples.AddedByUser(path) {
 				paths = append(paths, path)
 			}
 		}

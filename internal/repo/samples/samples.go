@@ -1,5 +1,7 @@
-// Package samples names solotick's own code in the directory functions. Users can add their
-// functions there and edit functions.Jobs, so tests must rely on neither.
+// Package samples lists solotick's own code in the directory functions. Users can add functions to
+// that directory and edit functions.Jobs, so tests use this package to find the samples.
+//
+// The repository's rules ignore a sample that is not listed here. `make compat` reports such a sample.
 package samples
 
 import (
@@ -15,10 +17,14 @@ func Jobs() []job.Spec {
 	return []job.Spec{functions.OrderSweeper, functions.NightlyReport, functions.CacheRefresh}
 }
 
-var directories = []string{"cache-refresh", "history", "mail-digest", "manifest", "nightly-report", "order-snapshot", "order-sweeper", "orders", "orders-export", "shop"}
+// directories lists the subdirectories of functions that belong to solotick.
+var directories = []string{
+	"cache-refresh", "history", "mail-digest", "manifest", "nightly-report",
+	"order-snapshot", "order-sweeper", "orders", "orders-export", "shop",
+}
 
 // AddedByUser reports whether a path is inside a directory that a user added to functions. The
-// path starts at the repository's root.
+// path starts at the repository's root. The path of a directory must end with a slash.
 func AddedByUser(path string) bool {
 	parts := strings.Split(path, "/")
 	return len(parts) > 2 && parts[0] == "functions" && !slices.Contains(directories, parts[1])
