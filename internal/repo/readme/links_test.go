@@ -84,7 +84,7 @@ func linksOfPages(t *testing.T) map[string][]string {
 	t.Helper()
 	repository := os.DirFS("../../..")
 	all := map[string][]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "clients/*.md", "examples/*.md", "infra/template/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "clients/*.md", "examples/*.md", "functions/README.md", "infra/template/*.md"} {
 		names, err := fs.Glob(repository, pattern)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("%s matches no file (%v)", pattern, err)
@@ -157,7 +157,7 @@ func TestPageReferencesInCodeResolve(t *testing.T) {
 	named := 0
 	for _, dir := range []string{"cmd", "events", "functions", "infra", "integration", "internal", "lockkit"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(file string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(file, ".go") {
+			if err != nil || d.IsDir() || !strings.HasSuffix(file, ".go") || addedByUser(file) {
 				return err
 			}
 			code, err := os.ReadFile(file)
