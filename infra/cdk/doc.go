@@ -5,8 +5,8 @@
 //
 //   - [NewLockTable] creates the lock table. [LockTableFromName] imports an existing one.
 //   - [NewSingletonJob] deploys a [job.Spec] with its function, schedule, dead-letter queues,
-//     log group, role and metrics. It also accepts an existing function, including one that is
-//     not written in Go (see [Wrapper]).
+//     log group, role and metrics. It builds the function from its Go source, or accepts an existing
+//     function, including one that is not written in Go (see [Wrapper]).
 //   - [NewObserver] creates the function that records history and detects missed ticks. It
 //     requires Go at synthesis time.
 //   - [NewMonitoring] adds alarms and a dashboard.

@@ -22,6 +22,7 @@ func entryModule(t *testing.T) {
 	newWorld(t) // starts Node.js, whose directory must outlive the test
 	t.Chdir(t.TempDir())
 	t.Setenv("GOWORK", "off")
+
 	for path, text := range map[string]string{
 		"go.mod":         "module shop\n\ngo 1.26\n",
 		"report/main.go": "package main\n\nimport \"shop/text\"\n\nfunc main() { println(text.Greeting) }\n",
@@ -45,14 +46,23 @@ func synthesizeJob(t *testing.T, props cdk.SingletonJobProps) (template, executa
 	if _, err := cdk.NewSingletonJob(w.stack, "Report", &props); err != nil {
 		t.Fatal(err)
 	}
+
 	staged, _ := filepath.Glob(filepath.Join(*awscdk.Stage_Of(w.stack).Outdir(), "asset.*", "*"))
 	if len(staged) != 1 || filepath.Base(staged[0]) != "bootstrap" {
 		t.Fatalf("got the files %q, want only bootstrap", staged)
 	}
+	info, err := os.Stat(staged[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if mode := info.Mode().Perm(); mode != 0o755 {
+		t.Errorf("bootstrap has mode %#o, want 0755", mode)
+	}
+
 	return fmt.Sprint(*w.template().ToJSON()), staged[0]
 }
 
-// The manual used to give this command, so switching to Entry must change nothing in such a stack.
+// Users of Code copied this command from the manual, so a switch to Entry must change nothing in their stacks.
 func TestEntryEqualsManualBuild(t *testing.T) {
 	entryModule(t)
 	const script = `CGO_ENABLED=0 GOOS=linux GOARCH=arm64 go build -trimpath -buildvcs=false -tags lambda.norpc -ldflags='-s -w -buildid=' -o dist/bootstrap ./report
@@ -75,18 +85,24 @@ func TestEntryBuildsCurrentSource(t *testing.T) {
 		if err := os.WriteFile("text/text.go", fmt.Appendf(nil, "package text\n\nconst Greeting = %q\n", greeting), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		// The CDK hashes a directory once per process, so this test cannot synthesize twice.
-		dir, err := cdk.BuildEntry("report", "", awslambda.Architecture_ARM_64())
+		dir, err := cdk.BuildEntry("report", awslambda.Architecture_ARM_64())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if built, err := os.ReadFile(filepath.Join(dir, "bootstrap")); !strings.Contains(string(built), greeting) {
-			t.Errorf("the executable lacks %q: %v", greeting, err)
+
+		built, err := os.ReadFile(filepath.Join(dir, "bootstrap"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(built), greeting) {
+			t.Errorf("the executable lacks %q", greeting)
 		}
 	}
 }
 
-func TestEntryArchitecture(t *testing.T) {
+func TestEntryBuildsForArchitectureOrARM(t *testing.T) {
 	entryModule(t)
 	_, x86 := synthesizeJob(t, cdk.SingletonJobProps{Entry: "report", Hosting: cdk.Hosting{Architecture: awslambda.Architecture_X86_64()}})
 
@@ -108,25 +124,36 @@ func TestEntryArchitecture(t *testing.T) {
 	}
 }
 
-func TestInvalidEntry(t *testing.T) {
+func TestConstructsRejectInvalidEntry(t *testing.T) {
 	w := newWorld(t)
 	entryModule(t)
 	for _, c := range []struct {
 		entry, code string
 		memory      int
+		retries     int
+		maxAge      time.Duration
 		want        string
 	}{
 		{entry: "text", want: "is not a main package"},
 		{entry: "nowhere", want: "nowhere is not a directory"},
 		{entry: "report/main.go", want: "main.go is not a directory"},
 		{entry: "broken", want: "undefined: missing"},
-		{entry: "broken", memory: 1, want: "MemoryMB"}, // validated before the build
 		{entry: "report", code: w.code, want: "exactly one of Entry"},
+
+		// The props are validated before the build.
+		{entry: "broken", memory: 1, want: "MemoryMB"},
+		{entry: "broken", retries: 3, want: "Retries"},
+		{entry: "broken", maxAge: time.Second, want: "MaxAge"},
 	} {
 		s := spec
 		s.MemoryMB = c.memory
+		s.Retries = c.retries
+		s.MaxAge = c.maxAge
 		_, jobErr := cdk.NewSingletonJob(w.stack, "Job", &cdk.SingletonJobProps{Spec: s, Locks: w.locks, Entry: c.entry, Code: c.code})
-		_, functionErr := cdk.NewFunction(w.stack, "Function", &cdk.FunctionProps{Timeout: time.Minute, MemoryMB: c.memory, Entry: c.entry, Code: c.code})
+		_, functionErr := cdk.NewFunction(w.stack, "Function", &cdk.FunctionProps{
+			Timeout: time.Minute, MemoryMB: c.memory, Retries: c.retries, MaxAge: c.maxAge, Entry: c.entry, Code: c.code,
+		})
+
 		for _, err := range []error{jobErr, functionErr} {
 			if !strings.Contains(fmt.Sprint(err), c.want) {
 				t.Errorf("Entry %q: got %v, want %q in it", c.entry, err, c.want)

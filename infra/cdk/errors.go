@@ -55,14 +55,20 @@ func checkStackSize(scope constructs.Construct) error {
 	if len(nodes) <= maxResources || stack.Node().TryGetContext(jsii.String("@aws-cdk/core:stackResourceLimit")) != nil {
 		return nil
 	}
-	path, n := *stack.Node().Path(), 0
-	for _, node := range nodes {
-		if r, ok := node.(awscdk.CfnResource); ok && *r.Stack().Node().Path() == path { // skip nested stacks
-			n++
-		}
-	}
-	if n > maxResources {
-		return fmt.Errorf("cdk: stack %q has %d resources: CloudFormation allows %d, or about 20 jobs (38 with MonitoringProps.Shared); put new jobs in a second stack", path, n, maxResources)
+
+	if n := len(resourcesOf(stack)); n > maxResources {
+		return fmt.Errorf("cdk: stack %q has %d resources: CloudFormation allows %d, or about 20 jobs (38 with MonitoringProps.Shared); put new jobs in a second stack", *stack.Node().Path(), n, maxResources)
 	}
 	return nil
+}
+
+// resourcesOf returns a stack's resources, without the resources of its nested stacks.
+func resourcesOf(stack awscdk.Stack) (resources []awscdk.CfnResource) {
+	path := *stack.Node().Path()
+	for _, c := range *stack.Node().FindAll(constructs.ConstructOrder_PREORDER) {
+		if r, ok := c.(awscdk.CfnResource); ok && *r.Stack().Node().Path() == path {
+			resources = append(resources, r)
+		}
+	}
+	return resources
 }

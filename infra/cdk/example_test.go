@@ -27,7 +27,7 @@ func Example() {
 			Lease: 30 * time.Second, Timeout: 5 * time.Minute,
 		},
 		Locks:   locks,
-		Code:    "testdata/report", // directory with the bootstrap executable
+		Entry:   "testdata/report", // directory of the job's main package
 		Hosting: cdk.Hosting{Tags: map[string]string{"team": "night"}},
 	})
 	if err != nil {

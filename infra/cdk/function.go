@@ -23,8 +23,8 @@ import (
 // FunctionProps configures [NewFunction]. Timeout and either Entry or Code are required.
 type FunctionProps struct {
 	Description string
-	Entry       string        // directory of a main package; see [SingletonJobProps.Entry]
-	Code        string        // directory that contains a bootstrap executable that you built
+	Entry       string        // directory of a main package, which synthesis builds; see [SingletonJobProps.Entry]
+	Code        string        // directory with a bootstrap executable that you build; see [SingletonJobProps.Code]
 	Timeout     time.Duration // must be a whole number of seconds
 	MemoryMB    int           // defaults to job.DefaultMemoryMB
 	Environment map[string]string
@@ -57,20 +57,14 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 
 	p := *props
 	p.Hosting = p.withDefaults(p.Code)
-	if p.Timeout <= 0 || p.Timeout%time.Second != 0 {
-		return nil, fmt.Errorf("cdk: NewFunction %q: invalid Timeout %s: must be a positive whole number of seconds", id, p.Timeout)
-	}
-	if p.MemoryMB != 0 && (p.MemoryMB < job.MinMemoryMB || p.MemoryMB > job.MaxMemoryMB) {
-		return nil, fmt.Errorf("cdk: NewFunction %q: invalid MemoryMB %d: must be between %d and %d", id, p.MemoryMB, job.MinMemoryMB, job.MaxMemoryMB)
-	}
-	if (p.Entry == "") == (p.Code == "") {
-		return nil, fmt.Errorf("cdk: NewFunction %q: exactly one of Entry and Code must be set", id)
-	}
-	if err = checkCode(p.Entry, p.Code, p.Architecture); err == nil {
-		p.Code, err = buildEntry(p.Entry, p.Code, p.Architecture)
-	}
-	if err != nil {
+	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("cdk: NewFunction %q: %w", id, err)
+	}
+
+	if p.Entry != "" {
+		if p.Code, err = buildEntry(p.Entry, p.Architecture); err != nil {
+			return nil, fmt.Errorf("cdk: NewFunction %q: %w", id, err)
+		}
 	}
 
 	parts := constructs.NewConstruct(scope, jsii.String(id))
@@ -79,9 +73,44 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 	return f, nil
 }
 
-// withDefaults fills in a missing architecture from the executable in the code directory.
+// check returns the first problem that prevents deployment.
+func (p *FunctionProps) check() error {
+	switch {
+	case p.Timeout <= 0 || p.Timeout%time.Second != 0:
+		return fmt.Errorf("invalid Timeout %s: must be a positive whole number of seconds", p.Timeout)
+	case p.MemoryMB != 0 && (p.MemoryMB < job.MinMemoryMB || p.MemoryMB > job.MaxMemoryMB):
+		return fmt.Errorf("invalid MemoryMB %d: must be between %d and %d", p.MemoryMB, job.MinMemoryMB, job.MaxMemoryMB)
+	case p.Retries < 0 || p.Retries > job.MaxRetries:
+		return fmt.Errorf("invalid Retries %d: Lambda's MaximumRetryAttempts must be between 0 and %d", p.Retries, job.MaxRetries)
+	case p.MaxAge != 0 && (p.MaxAge < job.MinAge || p.MaxAge > job.MaxAge):
+		return fmt.Errorf("invalid MaxAge %s: must be between %s and %s", p.MaxAge, job.MinAge, job.MaxAge)
+	case countSet(p.Entry != "", p.Code != "") != 1:
+		return errors.New("exactly one of Entry and Code must be set")
+	case p.Entry != "":
+		return checkEntry(p.Entry)
+	default:
+		return checkExecutable(p.Code, "bootstrap", p.Architecture)
+	}
+}
+
+// countSet returns how many of several alternative props are set.
+func countSet(props ...bool) (n int) {
+	for _, set := range props {
+		if set {
+			n++
+		}
+	}
+	return n
+}
+
+// withDefaults fills in a missing architecture from the executable in the code directory. Without
+// such a directory, it chooses arm64.
 func (h Hosting) withDefaults(code string) Hosting {
-	if h.Architecture == nil {
+	switch {
+	case h.Architecture != nil:
+	case code == "":
+		h.Architecture = awslambda.Architecture_ARM_64()
+	default:
 		h.Architecture = architectureOf(code)
 	}
 	return h

@@ -1,6 +1,7 @@
 package cdk
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"debug/buildinfo"
@@ -19,18 +20,6 @@ import (
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/version"
 )
-
-// checkCode validates a function's Entry or Code. It builds nothing.
-func checkCode(entry, code string, architecture awslambda.Architecture) error {
-	if entry == "" {
-		return checkExecutable(code, "bootstrap", architecture)
-	}
-	if info, err := os.Stat(entry); err != nil || !info.IsDir() {
-		absolute, _ := filepath.Abs(entry)
-		return fmt.Errorf("invalid Entry %q: %s is not a directory; name the directory of a main package, relative to the directory in which the CDK app runs", entry, absolute)
-	}
-	return nil
-}
 
 // checkExecutable rejects an executable that would deploy but fail to start.
 func checkExecutable(dir, name string, architecture awslambda.Architecture) error {
@@ -65,18 +54,18 @@ func checkExecutable(dir, name string, architecture awslambda.Architecture) erro
 var goarch = map[string]string{"arm64": "arm64", "x86_64": "amd64"}
 
 // architectureOf returns the architecture of the bootstrap in a directory. It returns arm64
-// for scripts and invalid files, and if dir is empty.
+// for scripts and invalid files.
 func architectureOf(dir string) awslambda.Architecture {
-	if built, err := bootstrap.Architecture(filepath.Join(dir, "bootstrap")); dir != "" && err == nil && built == "amd64" {
+	if built, err := bootstrap.Architecture(filepath.Join(dir, "bootstrap")); err == nil && built == "amd64" {
 		return awslambda.Architecture_X86_64()
 	}
 	return awslambda.Architecture_ARM_64()
 }
 
 // program is a Go package that the constructs build, and the name of its executable.
-// programs.go imports the same packages.
 type program struct{ pkg, file string }
 
+// programs.go imports these packages.
 var (
 	observerProgram = program{"github.com/solotick/solotick/cmd/observer", "bootstrap"}
 	wrapperProgram  = program{"github.com/solotick/solotick/cmd/solotick-wrapper", wrapperFile}
@@ -89,29 +78,6 @@ func buildProgram(p program, architecture awslambda.Architecture) (dir string, e
 	dir, err = p.build(module, architecture)
 	if err != nil {
 		return "", fmt.Errorf("cannot build %s in %s: %w\nRun `go mod tidy` in that directory. Alternatively, build with GOOS=linux GOARCH=%s, name the executable %s and pass its directory as Code", p.pkg, module, err, goarch[*architecture.Name()], p.file)
-	}
-	return dir, nil
-}
-
-// buildEntry returns the directory of a function's executable. If entry is set, it builds that
-// package in the package's own module.
-//
-// It also builds for `cdk ls` and `cdk destroy`, which do not need the executable. Those commands
-// rewrite cdk.out, from which a pipeline may deploy afterwards.
-func buildEntry(entry, code string, architecture awslambda.Architecture) (dir string, err error) {
-	if entry == "" {
-		return code, nil
-	}
-	source, err := filepath.Abs(entry)
-	if err != nil {
-		return "", err
-	}
-	dir, err = program{".", "bootstrap"}.build(source, architecture)
-	if err != nil {
-		return "", fmt.Errorf("cannot build Entry %q in %s: %w", entry, source, err)
-	}
-	if _, err := buildinfo.ReadFile(filepath.Join(dir, "bootstrap")); err != nil { // Go wrote an archive
-		return "", fmt.Errorf("invalid Entry %q: %s is not a main package; name the directory of the function's main.go", entry, source)
 	}
 	return dir, nil
 }
@@ -142,10 +108,11 @@ func (p program) build(source string, architecture awslambda.Architecture) (dir 
 	build.Dir = source
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	if output, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, output)
+		return "", fmt.Errorf("%w\n%s", err, bytes.TrimSpace(output))
 	}
 
-	dir = filepath.Join(cache, fmt.Sprintf("%s-%s-%.4x", filepath.Base(filepath.Join(source, p.pkg)), arch, sha256.Sum256([]byte(source))))
+	origin := filepath.Join(source, p.pkg) // differs for each program and module
+	dir = filepath.Join(cache, fmt.Sprintf("%s-%s-%.4x", filepath.Base(origin), arch, sha256.Sum256([]byte(origin))))
 	err = errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(built, 0o755)) // Lambda runs it as another user
 	if err != nil {
 		return "", err

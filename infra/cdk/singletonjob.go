@@ -4,14 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
-	"github.com/aws/aws-cdk-go/awscdk/v2/awslambdadestinations"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslogs"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsscheduler"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
@@ -34,16 +32,31 @@ type SingletonJobProps struct {
 	Spec  job.Spec
 	Locks *LockTable
 
-	// Entry is the directory of the job's main package, relative to the directory in which the CDK app
-	// runs. Each synthesis builds it with its own module, for Architecture and without cgo. Only the
-	// executable is deployed, so embed any other files.
+	// Entry is the directory of the job's main package, relative to the directory in which the CDK
+	// app runs. Every synthesis builds that package in its own module, without cgo. Even `cdk ls` and
+	// `cdk destroy` therefore need code that compiles. Only the executable is deployed, so embed any
+	// other files.
+	//
+	// The build is for Architecture, or else for arm64. If you switch from a Code that was built for
+	// amd64, set Architecture to keep the function on x86_64.
 	Entry string
-	// Code is a directory that contains a bootstrap executable, for a job that needs other files or
-	// build flags. Rebuild it before each deployment, or the old code runs with the new settings.
+	// Code is a directory that contains a bootstrap executable. Use it instead of Entry if the job
+	// needs other files or build flags. Rebuild the executable before each deployment, or the old code
+	// runs with the new settings.
 	Code string
-	// Function is an existing function to use instead of Entry. It keeps its timeout, memory,
+	// Function is an existing function to use instead of Entry or Code. It keeps its timeout, memory,
 	// role and log group. If Spec has a Timeout, the two must match. Metrics require JSON logs,
 	// which solotick.Start writes.
+	//
+	// A Go function must call solotick.Start, not lambda.Start or solotick.Wrap. The function must
+	// serve only this job, because it then rejects other events, such as HTTP requests.
+	//
+	// Remove the function's own triggers, retry settings and destinations, also in other stacks. The
+	// job creates its own from Spec. With an old rule or schedule, the job runs for both triggers and
+	// can repeat its work. Synthesis names such a trigger only if it is in the function's stack.
+	//
+	// The job does not know which work the function has already done. Before you deploy, read
+	// "Record work done without the lock" in docs/moves.md.
 	Function awslambda.Function
 	// FunctionLogs is the log group of Function. If it is nil, the job has no metrics.
 	FunctionLogs awslogs.ILogGroup
@@ -110,9 +123,11 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	if err := p.check(scope); err != nil {
 		return nil, err
 	}
-	p.Code, err = buildEntry(p.Entry, p.Code, p.Architecture)
-	if err != nil {
-		return nil, fmt.Errorf("cdk: job %q: %w", p.Spec.Name, err)
+
+	if p.Entry != "" {
+		if p.Code, err = buildEntry(p.Entry, p.Architecture); err != nil {
+			return nil, fmt.Errorf("cdk: job %q: %w", p.Spec.Name, err)
+		}
 	}
 
 	if p.Wrapper != nil {
@@ -154,10 +169,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		allowLongTimeout(p.Function)
 		j.Function = p.Function
 		j.Logs = p.FunctionLogs
-		j.Construct.Node().AddValidation(&validation{func() []string {
-			j.reportOtherTriggers()
-			return nil
-		}})
+		j.reportOtherTriggers()
 	}
 	j.configurePublishedVersion()
 
@@ -190,20 +202,6 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	}
 	p.apply(j.Construct)
 	return j, nil
-}
-
-// configureFunction sets the variables, retries and failure destination of an existing
-// function.
-func (p *SingletonJobProps) configureFunction(failed awssqs.Queue) {
-	env := p.environment(p.Function)
-	for _, name := range slices.Sorted(maps.Keys(env)) { // sorted to keep synthesis deterministic
-		p.Function.AddEnvironment(jsii.String(name), jsii.String(env[name]), nil)
-	}
-	p.Function.ConfigureAsyncInvoke(&awslambda.EventInvokeConfigOptions{
-		MaxEventAge:   eventAge(p.Spec.MaxAge),
-		RetryAttempts: jsii.Number(p.Spec.Retries),
-		OnFailure:     awslambdadestinations.NewSqsDestination(failed),
-	})
 }
 
 // environment returns the function's variables. p.Environment takes precedence.
@@ -240,16 +238,7 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 	if n := p.Spec.Name; len(n) > maxNameLength || strings.ContainsFunc(n, func(r rune) bool { return r > '~' }) || strings.Contains(n, "${") {
 		reject("invalid Name %q: must be at most %d ASCII characters and must not contain \"${\"", n, maxNameLength)
 	}
-	problems = append(problems, p.checkWindow())
-
-	switch {
-	case p.Entry != "" && p.Code != "", (p.Entry+p.Code == "") == (p.Function == nil):
-		reject("exactly one of Entry, Code and Function must be set")
-	case p.Function == nil:
-		problems = append(problems, checkCode(p.Entry, p.Code, p.Architecture))
-	case timeout(p.Function) != p.Spec.Timeout:
-		reject("function timeout %s must equal Spec.Timeout %s", timeout(p.Function), p.Spec.Timeout)
-	}
+	problems = append(problems, p.checkWindow(), p.checkCode())
 	if p.Wrapper != nil {
 		problems = append(problems, p.Wrapper.check(p.Function))
 	}
@@ -264,6 +253,20 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 		return fmt.Errorf("cdk: job %q cannot be deployed:\n%w", p.Spec.Name, err)
 	}
 	return nil
+}
+
+// checkCode validates Entry, Code and Function. It builds nothing.
+func (p *SingletonJobProps) checkCode() error {
+	switch {
+	case countSet(p.Entry != "", p.Code != "", p.Function != nil) != 1:
+		return errors.New("exactly one of Entry, Code and Function must be set")
+	case p.Entry != "":
+		return checkEntry(p.Entry)
+	case p.Code != "":
+		return checkExecutable(p.Code, "bootstrap", p.Architecture)
+	default:
+		return p.checkFunction()
+	}
 }
 
 // checkWindow validates FlexibleWindow.
