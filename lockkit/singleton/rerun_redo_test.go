@@ -1,11 +1,13 @@
 package singleton_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -85,6 +87,36 @@ func TestRedoEntryEnds(t *testing.T) {
 			},
 			outcomes: "completed failed completed", effects: "p0", state: "done 2",
 		},
+	})
+}
+
+// A closure hides only older entries, so an entry must not get the time of its replacement.
+func TestRedoEntryHasTimeOfItsRerun(t *testing.T) {
+	failsAfter := func(main singleton.Work) resumeCase {
+		return resumeCase{
+			want: "1h0m0s",
+			final: func(*story) singleton.Work {
+				return func(_ context.Context, run *singleton.Run) error {
+					if run.Tick.Equal(january(2)) {
+						return err503
+					}
+					return nil
+				}
+			},
+			play: func(y *story) any {
+				y.deliver(splitJob, dueOn(3), returnsNil)
+				y.once(splitJob, forcedOn(2, "r1"), main)
+
+				time.Sleep(time.Hour)
+				y.once(splitJob, forcedOn(1, "r2"), returnsNil)
+				return time.Since(y.look("job").Redo[0].At).Round(time.Minute)
+			},
+		}
+	}
+	playCases(t, map[string]resumeCase{
+		"main handler fails":   failsAfter(failsAtOnce),
+		"main handler returns": failsAfter(returnsNil),
+		"main handler commits": failsAfter(func(ctx context.Context, run *singleton.Run) error { return run.Commit(ctx) }),
 	})
 }
 
