@@ -91,6 +91,21 @@ func TestReleasedObserverIgnoresEmptyRerun(t *testing.T) {
 	}
 }
 
+func TestReleasedObserverIgnoresRedoList(t *testing.T) {
+	for kind, f := range map[string]simulation.Function{"plain": {}, "long": {Spec: "{\"finishWithin\":\"1h\"}"}} {
+		t.Run(kind, func(t *testing.T) {
+			got := observeFailedRerun(t, f, simulation.ErrDown, replaceRerun)
+			want := observeFailedRerun(t, f, simulation.ErrDown, func(s *simulation.Installation) {
+				replaceRerun(s)
+				removeAttribute(s, "redo")
+			})
+			if got != want {
+				t.Errorf("got %+v with the list, and %+v without it", got, want)
+			}
+		})
+	}
+}
+
 type activity struct{ alerts, messages, invocations, handlerCalls int }
 
 // observeFailedRerun fails a rerun, calls edit, and counts what the released observer does in the next hours.
@@ -128,30 +143,46 @@ func observeFailedRerun(t *testing.T, f simulation.Function, failure error, edit
 	return seen
 }
 
-// failRerun forces the first tick as the CLI does, and checks that the failed run leaves an empty record.
-func failRerun(s *simulation.Installation, f *simulation.Function, failure error) {
-	client, jobs := s.Client(f.Name)
+// force reruns a tick as the CLI does, and returns the job's state afterwards.
+func force(s *simulation.Installation, tick time.Time) control.State {
+	client, jobs := s.Client("export")
 	note := func(text string) { s.Note("%s", text) }
 	request := dispatch.RunRequest{Job: jobs[0], FormatCommand: shell.Line, Report: note, Warn: note}
-	backfill, err := dispatch.PlanBackfill(s.Context(), client, request, []time.Time{minute(0)}, time.Time{}, false, "")
+	backfill, err := dispatch.PlanBackfill(s.Context(), client, request, []time.Time{tick}, time.Time{}, false, "")
 	s.Must(err)
 
-	f.Work = func(context.Context, *singleton.Run) error { return failure }
-	_, err = backfill.Run(s.Context(), minute(0))
+	_, err = backfill.Run(s.Context(), tick)
 	s.Must(err)
 	s.Settle()
-	f.Work = nil
 
 	state, err := client.Controls.Look(s.Context(), jobs[0].Spec.Name)
 	s.Must(err)
-	if r := state.Rerun; r == nil || r.Done || r.Cursor != "" {
+	return state
+}
+
+// failRerun forces the first tick, and checks that the failed run leaves an empty record.
+func failRerun(s *simulation.Installation, f *simulation.Function, failure error) {
+	f.Work = func(context.Context, *singleton.Run) error { return failure }
+	r := force(s, minute(0)).Rerun
+	f.Work = nil
+
+	if r == nil || r.Done || r.Cursor != "" {
 		s.Fatalf("got the rerun %+v, want an unfinished rerun without a cursor", r)
 	}
 }
 
-func removeRerun(s *simulation.Installation) {
+// replaceRerun forces another tick, which moves the failed rerun's tick to the redo list.
+func replaceRerun(s *simulation.Installation) {
+	if list := force(s, minute(-60)).Redo; len(list) != 1 {
+		s.Fatalf("got the redo list %v, want one tick", list)
+	}
+}
+
+func removeRerun(s *simulation.Installation) { removeAttribute(s, oldlockkit.AttrRerun) }
+
+func removeAttribute(s *simulation.Installation, name string) {
 	item := s.DB.Item(installation.Name, simulation.LockKey(s.Job("export").Spec.Name))
-	delete(item, oldlockkit.AttrRerun)
+	delete(item, name)
 	s.Must(s.DB.Put(installation.Name, item))
 }
 `
