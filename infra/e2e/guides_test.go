@@ -38,6 +38,24 @@ func TestGuideProject(t *testing.T) {
 		credit := checkGuideFunction(t, project)
 		checkLockPrefix(t, project, credit)
 	})
+	t.Run("local function", func(t *testing.T) { checkLocalFunction(t, project) })
+}
+
+// checkLocalFunction runs the lock guide's function without a deployment.
+func checkLocalFunction(t *testing.T, project string) {
+	t.Helper()
+	tools := strings.NewReplacer(
+		"npx aws-cdk", "CDK_DISABLE_CLI_TELEMETRY=true CDK_NOTICES=false CLONE/node_modules/.bin/cdk",
+		"solotick invoke", "DYNAMODB_ENDPOINT= CLONE/dist/solotick invoke",
+	)
+	commands := tools.Replace(readme.Block(t, root+"/docs/local.md", "commands: local function"))
+	runScript(t, project, "{\n"+commands+"\n} >response")
+
+	printed, err := os.ReadFile(filepath.Join(project, "response"))
+	noError(t, err)
+	if got := strings.TrimSpace(string(printed)); got != "5" {
+		t.Errorf("the commands printed %q, want 5", got)
+	}
 }
 
 func checkGuideJob(t *testing.T, project string) {

@@ -17,7 +17,11 @@ func TestReleaseHasExactlyTheSamples(t *testing.T) {
 	if !slices.Equal(functions.Jobs(), own.Jobs()) {
 		t.Error("functions.Jobs differs from samples.Jobs")
 	}
-	files, _ := filepath.Glob("../../../functions/*/*")
+
+	files, err := filepath.Glob("../../../functions/*/*")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no samples: %v", err)
+	}
 	for _, file := range files {
 		if name := filepath.Base(filepath.Dir(file)); own.AddedByUser("functions/" + name + "/") {
 			t.Fatalf("list the directory %s in internal/repo/samples", name)
