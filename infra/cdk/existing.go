@@ -54,7 +54,7 @@ func (p *SingletonJobProps) configureFunction(failed awssqs.Queue) {
 func (j *SingletonJob) reportOtherTriggers() {
 	j.Construct.Node().AddValidation(&validation{func() []string {
 		for _, path := range j.otherTriggers() {
-			message := fmt.Sprintf("%s also invokes the function of job %q. Delete that trigger, or the job can run for both triggers and repeat its work.", path, j.Spec.Name)
+			message := fmt.Sprintf("%s also invokes the function of job %q. The job can run for both triggers and repeat its work. Delete that trigger, or remove only this function if the rule has other targets.", path, j.Spec.Name)
 			awscdk.Annotations_Of(j.Construct).AddInfoV2(jsii.String("solotick:"+j.Spec.Name+":trigger"), &message)
 		}
 		return nil

@@ -35,7 +35,7 @@ access key or Region.
 
 EVENT is JSON, a file path, or the name of a sample event in ./events/testdata.
 Sample events and the default event have the job's most recent tick. With an
-EVENT, PACKAGE can be any Go Lambda function.
+EVENT, PACKAGE can also be a Go Lambda function that is not a job.
 
 --crash kills the job repeatedly, and exits with 1 if the job does not recover.
 It also warns if the job's partitions seem to lose or repeat work. Each trial
