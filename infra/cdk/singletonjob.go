@@ -37,26 +37,28 @@ type SingletonJobProps struct {
 	// `cdk destroy` therefore need code that compiles. Only the executable is deployed, so embed any
 	// other files.
 	//
-	// The build is for Architecture, or else for arm64. If you switch from a Code that was built for
-	// amd64, set Architecture to keep the function on x86_64.
+	// The build is for [Hosting.Architecture], or else for arm64. If you switch from a Code that was
+	// built for amd64, set Architecture to keep the function on x86_64.
 	Entry string
 	// Code is a directory that contains a bootstrap executable. Use it instead of Entry if the job
 	// needs other files or build flags. Rebuild the executable before each deployment, or the old code
 	// runs with the new settings.
 	Code string
 	// Function is an existing function to use instead of Entry or Code. It keeps its timeout, memory,
-	// role and log group. If Spec has a Timeout, the two must match. Metrics require JSON logs,
-	// which solotick.Start writes.
+	// role and log group. With the default lease, that timeout must cover the work plus 43 seconds. If
+	// Spec has a Timeout, the two must match. Metrics require JSON logs, which solotick.Start writes.
 	//
 	// A Go function must call solotick.Start, not lambda.Start or solotick.Wrap. The function must
 	// serve only this job, because it then rejects other events, such as HTTP requests.
 	//
-	// Remove the function's own triggers, retry settings and destinations, also in other stacks. The
-	// job creates its own from Spec. With an old rule or schedule, the job runs for both triggers and
-	// can repeat its work. Synthesis names such a trigger only if it is in the function's stack.
+	// Remove the function's own triggers, retry settings and destinations, also in other stacks. With
+	// an old rule or schedule, the job runs for both triggers and can repeat its work. Synthesis names
+	// such a trigger only if it is in the function's stack. To keep Lambda's retries, set Spec.Retries,
+	// which defaults to 0.
 	//
-	// The job does not know which work the function has already done. Before you deploy, read
-	// "Record work done without the lock" in docs/moves.md.
+	// After missed ticks, the job runs only once, so a handler that does one tick's work needs a loop;
+	// see "Kinds of handler" in docs/jobs.md. The job also does not know which work the function has
+	// already done. Before you deploy, follow "Record work done without the lock" in docs/moves.md.
 	Function awslambda.Function
 	// FunctionLogs is the log group of Function. If it is nil, the job has no metrics.
 	FunctionLogs awslogs.ILogGroup

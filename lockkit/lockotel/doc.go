@@ -38,7 +38,8 @@
 //	solotick.lock.active_leases       {lease}    leases that this process holds
 //
 // All metrics have db.collection.name. All are counters except active_leases, which is an
-// up-down counter. If the table has a single lock, active_leases is 1 on the leader.
+// up-down counter. If the table has a single lock, active_leases is 1 on the leader. A replica that
+// has never led does not export that metric, so alert if the sum is 0 or missing.
 //
 // # Values of error.type
 //
