@@ -67,8 +67,6 @@ func (s *Server) reportFence(ended *activeRun) {
 }
 
 // dynamoDB handles a DynamoDB request. It fences writes and forwards reads.
-//
-//nolint:contextcheck // a write uses the run's context, not the connection's
 func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation string, body []byte) error {
 	switch operation {
 	case "":
