@@ -60,7 +60,7 @@ func hourlyRule() awsevents.RuleProps {
 // synthesizedInfos returns the infos in the stack's cloud assembly, which the CDK's CLI prints.
 func (w *world) synthesizedInfos() (infos []string) {
 	for _, m := range *assertions.Annotations_FromStack(w.stack).FindInfo(new("*"), assertions.Match_AnyValue()) {
-		infos = append(infos, fmt.Sprint(m.Entry.Data))
+		infos = append(infos, fmt.Sprint(m.Entry.Data)) //nolint:staticcheck // FindInfo returns only this deprecated type
 	}
 	return infos
 }
