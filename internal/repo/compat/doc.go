@@ -45,7 +45,7 @@
 //
 // Then append the release to allReleases.
 //
-// When the oldest release is no longer supported, delete any directory of its own, and remove it from allReleases.
+// When the oldest release is no longer supported, remove it from allReleases, and delete its directory if it has one.
 // Recordings are Go source or JSON, because compiled export data stays readable for only two Go releases.
 //
 // Fixing a wrong result is not a breaking change. Edit the recording manually and give the
