@@ -49,12 +49,14 @@ func checkLocalFunction(t *testing.T, project string) {
 		"solotick invoke", "DYNAMODB_ENDPOINT= CLONE/dist/solotick invoke",
 	)
 	commands := tools.Replace(readme.Block(t, root+"/docs/local.md", "commands: local function"))
-	runScript(t, project, "{\n"+commands+"\n} >response")
+
+	// Capture only the last command, because the CDK logs to standard output if CI is set.
+	runScript(t, project, strings.TrimSpace(commands)+" >response")
 
 	printed, err := os.ReadFile(filepath.Join(project, "response"))
 	noError(t, err)
 	if got := strings.TrimSpace(string(printed)); got != "5" {
-		t.Errorf("the commands printed %q, want 5", got)
+		t.Errorf("invoke printed %q, want 5", got)
 	}
 }
 
