@@ -141,10 +141,19 @@ func (r *trial) pauseAndResume(rng *rand.Rand) {
 	r.awaitTransaction()
 	lasts := time.Minute + below(rng, 7*time.Minute)
 	p, err := r.controls.Pause(r.Context(), jobName, control.Pause{By: "operator", Why: "incident", Until: time.Now().Add(lasts)})
-	if r.command(events.ControlPause, err); err == nil && rng.IntN(2) == 0 {
+	r.command(events.ControlPause, err)
+	if err != nil {
+		return
+	}
+
+	if rng.IntN(2) == 0 {
 		time.Sleep(lasts / 2)
 		r.command(events.ControlResume, r.controls.Resume(r.Context(), jobName, p.ID))
+		return
 	}
+
+	// The expiry resumes the job, so a later failure may alert again.
+	r.locked(func() { r.intervened = append(r.intervened, p.Until.Sub(night)) })
 }
 
 // awaitLock waits up to ten minutes until the job's lock or a partition's lock is suitable.
