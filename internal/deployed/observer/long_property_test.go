@@ -231,13 +231,15 @@ func (r *trial) checkAlerts(t *testing.T) {
 	var actions []time.Duration
 	r.locked(func() { actions = slices.Clone(r.intervened) })
 	used := make([]int, len(actions))
+	// An action counts from the start of the reported problem, which is this long before its alert at most.
+	alertDelay := r.period + overdue.RetryWindow(r.spec, 0) + overdue.Every
 	for i, a := range all {
 		incident := all[began:i]
 		if !a.recovery() {
 			// Only an alert about the schedule or an operator's action allows "failing" and "overdue" to be
 			// sent again.
 			for _, earlier := range slices.Backward(incident) {
-				if n := slices.IndexFunc(actions, func(at time.Duration) bool { return at > earlier.at-r.period-overdue.Every && at < a.at }); n >= 0 && earlier.subject == a.subject {
+				if n := slices.IndexFunc(actions, func(at time.Duration) bool { return at > earlier.at-alertDelay && at < a.at }); n >= 0 && earlier.subject == a.subject {
 					// An action allows each of the two alerts once.
 					if used[n]++; used[n] == 2 {
 						actions, used = slices.Delete(actions, n, n+1), slices.Delete(used, n, n+1)
