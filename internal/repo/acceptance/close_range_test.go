@@ -1,6 +1,7 @@
 package acceptance
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -48,5 +49,24 @@ func TestClosedGapStaysClosedAfterScheduleEdit(t *testing.T) {
 		s.Reschedule(f, "cron(45 * * * ? *)")
 		s.PassTicks(f, 2)
 		s.Want(exitOK, "why export", "Nothing to do.")
+	})
+}
+
+func TestWhyAdvisesNoRerunOfNewDueTimeInClosedGap(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := failTicks(s, &simulation.Function{Runtime: simulation.GoStart}, 1)
+		s.Want(exitOK, "progress export --skip --reason 'the work is done'")
+		s.Want(exitOK, closeExport+"03:00")
+
+		s.Reschedule(f, "cron(45 * * * ? *)")
+		s.Pass(12 * time.Minute)
+
+		out := s.Solotick("why", "export").Stdout
+		if !strings.Contains(out, "tick 2000-01-03 02:45 UTC") || !strings.Contains(out, "closed it") {
+			s.Errorf("why does not say that 02:45 is closed:\n%s", out)
+		}
+		if strings.Contains(out, "--force") {
+			s.Errorf("why advises a rerun:\n%s", out)
+		}
 	})
 }
