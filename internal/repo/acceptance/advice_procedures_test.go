@@ -34,7 +34,7 @@ func (i *incident) noteRestarts() {
 // lock. Each retry then runs the whole tick, even if another invocation has completed that tick.
 func (i *incident) notePendingRetries() {
 	const lastRetry = 3 * time.Minute
-	justFailed := i.anyPeriod(func(p faultPeriod) bool { return time.Since(p.to) < lastRetry }, "kill", "fail once", "init")
+	justFailed := i.anyPeriod(func(p faultPeriod) bool { return time.Since(p.to) < lastRetry }, "kill", "timeout", "fail once", "init")
 	if !justFailed || !i.plan.catchesUp() {
 		return
 	}
