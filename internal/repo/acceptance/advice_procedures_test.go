@@ -33,8 +33,9 @@ func (i *incident) noteRestarts() {
 // notePendingRetries records the ticks whose failed invocations Lambda will retry after a catch-up job has lost its
 // lock. Each retry then runs the whole tick, even if another invocation has completed that tick.
 func (i *incident) notePendingRetries() {
-	const lastRetry = 3 * time.Minute
-	justFailed := i.anyPeriod(func(p faultPeriod) bool { return time.Since(p.to) < lastRetry }, "kill", "timeout", "fail once", "init")
+	const retryDelays = 3 * time.Minute
+	justEnded := func(p faultPeriod) bool { return time.Since(p.to) < retryDelays }
+	justFailed := i.anyPeriod(justEnded, "kill", "timeout", "fail once", "init", "outage")
 	if !justFailed || !i.plan.catchesUp() {
 		return
 	}
@@ -44,7 +45,7 @@ func (i *incident) notePendingRetries() {
 
 	for _, d := range i.Dues(i.job) {
 		continued := health.LongTickUnfinished(lock) && d.At.Equal(lock.Chain.Tick.Truncate(time.Minute))
-		if continued || time.Since(d.At) < lastRetry {
+		if continued || time.Since(d.At) < retryDelays+time.Minute { // the failed attempts also take time
 			i.restarted = append(i.restarted, d)
 		}
 	}
