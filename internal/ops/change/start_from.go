@@ -26,6 +26,9 @@ func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator
 	if old.Tick.IsZero() {
 		return Changed{}, fmt.Errorf("job %s has no completed tick in %s: check the name", show.Quote(oldName), source.TableLabel())
 	}
+	if checked := health.WithoutFutureTick(old, c.Now()); checked.Tick.IsZero() {
+		return Changed{}, fmt.Errorf("job %s has a damaged lock item: %s", show.Quote(oldName), checked.Faults[0])
+	}
 	if old.Job == e.Seen.Job && old.Table == e.Seen.Table {
 		return Changed{}, fmt.Errorf("%s is the job's own lock: --start-from needs the lock that the job had before it was renamed", show.Quote(oldName))
 	}

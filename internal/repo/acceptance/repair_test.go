@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/repo/simulation"
@@ -85,6 +86,23 @@ func TestStartFromRejectsOwnLock(t *testing.T) {
 		if strings.Contains(out.Stderr, "already has progress") {
 			s.Error(out)
 		}
+	})
+}
+
+func TestStartFromRejectsFutureTick(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		old := s.Deploy(&simulation.Function{Name: "export", Runtime: simulation.GoStart, Schedule: simulation.Hourly})
+		s.PassTicks(old, 1)
+		lock := s.Job("export").Spec.Name
+		item := lockItem(s, lock)
+		item["tick"] = attribute.Number(time.Now().AddDate(1, 0, 0).UnixMilli())
+		s.Must(s.DB.Put("solotick", item))
+		renamed := s.Deploy(&simulation.Function{Name: "renamed", Runtime: simulation.GoStart, Schedule: simulation.Hourly})
+
+		s.Want(exitCannotRun, "progress renamed --reason rename --start-from "+lock, "is in the future")
+
+		s.PassTicks(renamed, 1)
+		wantDoneOnce(s, renamed)
 	})
 }
 
