@@ -26,6 +26,10 @@
 //
 //	func main() { lambda.Start(solotick.Wrap(handler)) }
 //
+// A function in another language uses the wrapper instead: an executable in solotick's Lambda
+// layer, which holds the lock for it. The observer is a separate function that stores the jobs'
+// history and sends alerts.
+//
 // # Guarantees
 //
 // At most one run holds the job's lock at a time. A completed tick does not run again, even if
@@ -34,9 +38,9 @@
 //
 // # Limits
 //
-//   - An interrupted run is retried. Make its effects idempotent, or use [Run.Commit].
+//   - An interrupted run is retried. Make its effects idempotent, or use [singleton.Run.Commit].
 //   - A process that stalls for longer than its lease can resume after a takeover. Its context
-//     is canceled and [Run.Write] rejects its writes. Other writes are not protected.
+//     is canceled and [singleton.Run.Write] rejects its writes. Other writes are not protected.
 //   - Do not connect or write before Start. The CLI runs the binary without credentials to
 //     read its settings.
 //
