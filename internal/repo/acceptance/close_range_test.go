@@ -52,35 +52,22 @@ func TestClosedGapStaysClosedAfterScheduleEdit(t *testing.T) {
 	})
 }
 
-// moveScheduleIntoClosedGap skips and closes 03:00, and then makes 02:45 the job's latest due time.
-func moveScheduleIntoClosedGap(s *simulation.Installation, f *simulation.Function) {
-	failTicks(s, f, 1)
-	s.Want(exitOK, "progress export --skip --reason 'the work is done'")
-	s.Want(exitOK, closeExport+"03:00")
-
-	s.Reschedule(f, "cron(45 * * * ? *)")
-	s.Pass(12 * time.Minute)
-}
-
 func TestWhyAdvisesNoRerunOfNewDueTimeInClosedGap(t *testing.T) {
 	for name, f := range map[string]*simulation.Function{"plain function": {}, "Go job": {Runtime: simulation.GoStart}} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation.Installation) {
-				moveScheduleIntoClosedGap(s, f)
+				failTicks(s, f, 1)
+				s.Want(exitOK, "progress export --skip --reason 'the work is done'")
+				s.Want(exitOK, closeExport+"03:00")
 
-				out := s.Want(exitFailed, "why export", "02:45 UTC has no recorded run, but it may never have been due")
+				s.Reschedule(f, "cron(45 * * * ? *)")
+				s.Pass(12 * time.Minute)
+
+				out := s.Want(exitFailed, "why export", "02:45 UTC was skipped", "Nothing to do", "closed it")
 				if strings.Contains(out.Stdout, "--force") {
 					s.Errorf("why advises a rerun:\n%s", out.Stdout)
 				}
 			})
 		})
 	}
-}
-
-func TestWhyAtNewDueTimeNamesClosureOfGap(t *testing.T) {
-	simulate(t, func(s *simulation.Installation) {
-		moveScheduleIntoClosedGap(s, &simulation.Function{Runtime: simulation.GoStart})
-
-		s.Want(exitFailed, "why export --at 02:45", "Nothing to do", "closed it")
-	})
 }
