@@ -17,11 +17,13 @@ import (
 
 const root = "../../.."
 
-// stub logs its command line, and fails if that line contains $FAIL.
+// stub logs its command line, and fails if that line contains $FAIL. As `go install`, it first
+// copies itself to $GOBIN, so a failure leaves a file behind, as a killed installation can.
 const stub = `#!/bin/sh
 line="${0##*/} $*"
 case $line in 'go env '* | 'node -p '*) exit 0 ;; esac
 echo "${AWS_PROFILE:+as $AWS_PROFILE: }${DYNAMODB_IMPLEMENTATION:+$DYNAMODB_IMPLEMENTATION at $DYNAMODB_ENDPOINT: }$line" >>"$CALLS"
+case $line in 'go install '*@*) package=${2%@*}; mkdir -p "$GOBIN" && cp "$0" "$GOBIN/${package##*/}" ;; esac
 case $line in *"${FAIL:-no failure}"*) exit 1 ;; *' -version') echo 'DB updated: today' ;; esac
 # Like go test, require the directory of -outputdir to exist.
 while [ $# -gt 1 ]; do
@@ -47,10 +49,15 @@ func freshClone(t *testing.T) string {
 	for _, file := range [][2]string{
 		{"Makefile", read(t, root, "Makefile")},
 		{".ci/checks.mk", read(t, root, ".ci/checks.mk")},
+		{"infra/go.mod", ""},
+		{"integration/go.mod", ""},
 		{"package.json", ""},
 		{"package-lock.json", ""},
 		{"node_modules/.bin/cdk", stub},
+		{"bin/git", stub},
 		{"bin/go", stub},
+		{"bin/gofmt", stub},
+		{"bin/make", stub},
 		{"bin/node", stub},
 		{"bin/docker", stub},
 	} {
@@ -59,7 +66,7 @@ func freshClone(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range []string{"date", "getconf", "grep", "mkdir", "sed"} {
+	for _, name := range []string{"cp", "date", "getconf", "grep", "mkdir", "mv", "rmdir", "sed"} {
 		path, err := exec.LookPath(name)
 		if err := errors.Join(err, os.Symlink(path, filepath.Join(dir, "bin", name))); err != nil {
 			t.Fatal(err)
@@ -83,9 +90,10 @@ func runMake(t *testing.T, dir, fail, args string) (calls []string, output strin
 
 func TestRecipesCallTheirPrograms(t *testing.T) {
 	const (
-		up    = "^docker compose up --detach --wait dynamodb\n"
-		tests = "^dynamodb-local at http://127.0.0.1:8000: go -C integration test -tags integration "
-		down  = "^docker compose down\n"
+		up      = "^docker compose up --detach --wait dynamodb\n"
+		tests   = "^dynamodb-local at http://127.0.0.1:8000: go -C integration test -tags integration "
+		down    = "^docker compose down\n"
+		install = "^go install "
 	)
 	for name, c := range map[string]struct {
 		args, fail string
@@ -104,14 +112,36 @@ func TestRecipesCallTheirPrograms(t *testing.T) {
 		"destroy another stage":            {args: "destroy STAGE=prod", fails: true},
 		"verification without an account":  {args: "verify-aws", fails: true},
 		"verification with an invalid ID":  {args: "verify-aws ACCOUNT=1234", fails: true},
-		"vulnerabilities":                  {args: "vulnerabilities VULNDB=file:///db", calls: []string{" -version\n", `govulncheck@\S+ -db file:///db \./\.\.\.`, " -C infra "}},
-		"no vulnerability database":        {args: "vulnerabilities", fail: "-version", calls: []string{" -version\n"}, fails: true},
+		"vulnerabilities":                  {args: "vulnerabilities VULNDB=file:///db", calls: []string{install, " -version\n", `^govulncheck -db file:///db \./\.\.\.`, " -C infra "}},
+		"no vulnerability database":        {args: "vulnerabilities", fail: "-version", calls: []string{install, " -version\n"}, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls, output, err := runMake(t, freshClone(t), c.fail, c.args)
 			matches := func(call, want string) bool { return regexp.MustCompile(want).MatchString(call) }
 			if (err != nil) != c.fails || !slices.EqualFunc(calls, c.calls, matches) {
 				t.Errorf("make %s: got error %v and calls %q, want failure %t and %q\n%s", c.args, err, calls, c.fails, c.calls, output)
+			}
+		})
+	}
+}
+
+// A Go command that names a version contacts the module proxy, even if the module is cached.
+func TestGoToolsAreDownloadedUntilInstalled(t *testing.T) {
+	for _, target := range []string{"lint", "vulnerabilities", "test-debugger"} {
+		t.Run(target, func(t *testing.T) {
+			dir := freshClone(t)
+			if _, output, err := runMake(t, dir, "go install", target); err == nil {
+				t.Errorf("make passed although the installation failed:\n%s", output)
+			}
+
+			for _, want := range []int{1, 0} {
+				calls, output, err := runMake(t, dir, "", target)
+				if err != nil {
+					t.Fatalf("%v\n%s", err, output)
+				}
+				if got := strings.Count(strings.Join(calls, ""), "@v"); got != want {
+					t.Errorf("got %d downloads, want %d: %q", got, want, calls)
+				}
 			}
 		})
 	}
