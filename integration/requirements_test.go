@@ -75,26 +75,30 @@ func TestModulePreservesUserDependencyVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	proxy := strings.TrimSpace(goCommand(t, "..", nil, "env", "GOPROXY"))
-	cache := strings.TrimSpace(goCommand(t, "..", nil, "env", "GOMODCACHE"))
-	// Reuse modules that are already downloaded. Use a separate module cache, because other
-	// checkouts publish different code under the same version.
-	env := []string{
-		"GOPROXY=file://" + served + ",file://" + filepath.Join(cache, "cache", "download") + "," + proxy,
-		"GONOSUMDB=" + modulePath, "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOWORK=off",
-	}
+
 	const imports = "package main\n\nimport (\n\t_ \"github.com/google/uuid\"\n\t_ \"github.com/jackc/pgx/v5\"\n\t_ \"github.com/lib/pq\"\n\t_ \"github.com/spf13/cobra\"\n)\n\nfunc main() {}\n"
 	write("main.go", imports)
 	write("go.mod", "module example.com/acme\n\ngo 1.26.0\n\nrequire (\n\tgithub.com/google/uuid v1.3.0\n\tgithub.com/lib/pq v1.10.0\n\tgithub.com/jackc/pgx/v5 v5.7.6\n\tgithub.com/spf13/cobra v1.10.2\n)\n")
-	goCommand(t, dir, env, "mod", "tidy")
+	goCommand(t, dir, []string{"GOWORK=off"}, "mod", "tidy")
 	before, err := os.ReadFile(filepath.Join(dir, "go.mod"))
 	if err != nil {
 		t.Fatal(err)
+	}
+
+	// Add lockkit in a separate module cache, because other checkouts publish different code under
+	// the same version. The usual cache supplies the other modules, so a repeated run needs no network.
+	// Nothing in the separate cache is compiled, so the checksum database is not needed either.
+	proxy := strings.TrimSpace(goCommand(t, "..", nil, "env", "GOPROXY"))
+	cache := strings.TrimSpace(goCommand(t, "..", nil, "env", "GOMODCACHE"))
+	env := []string{
+		"GOPROXY=file://" + served + ",file://" + filepath.Join(cache, "cache", "download") + "," + proxy,
+		"GOSUMDB=off", "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOWORK=off",
 	}
 	write("main.go", strings.Replace(imports, "import (", "import (\n\t_ \""+modulePath+"/lockkit\"", 1))
 	goCommand(t, dir, env, "get", modulePath+"/lockkit@"+version)
 	goCommand(t, dir, env, "mod", "tidy")
 	goCommand(t, dir, env, "list", "-deps", ".")
+
 	write("before", string(before))
 	diff := exec.CommandContext(t.Context(), "git", "diff", "--no-index", "--unified=0", "before", "go.mod")
 	diff.Dir = dir
