@@ -80,6 +80,7 @@ func TestModulePreservesUserDependencyVersions(t *testing.T) {
 	write("main.go", imports)
 	write("go.mod", "module example.com/acme\n\ngo 1.26.0\n\nrequire (\n\tgithub.com/google/uuid v1.3.0\n\tgithub.com/lib/pq v1.10.0\n\tgithub.com/jackc/pgx/v5 v5.7.6\n\tgithub.com/spf13/cobra v1.10.2\n)\n")
 	goCommand(t, dir, []string{"GOWORK=off"}, "mod", "tidy")
+	goCommand(t, dir, []string{"GOWORK=off"}, "mod", "download") // also caches the .info files that go list reads
 	before, err := os.ReadFile(filepath.Join(dir, "go.mod"))
 	if err != nil {
 		t.Fatal(err)

@@ -126,7 +126,8 @@ func TestRecipesCallTheirPrograms(t *testing.T) {
 }
 
 // A Go command that names a version contacts the module proxy, even if the module is cached.
-func TestGoToolsAreDownloadedUntilInstalled(t *testing.T) {
+// Only a failed installation is repeated.
+func TestGoToolsAreInstalledOnce(t *testing.T) {
 	for _, target := range []string{"lint", "vulnerabilities", "test-debugger"} {
 		t.Run(target, func(t *testing.T) {
 			dir := freshClone(t)
