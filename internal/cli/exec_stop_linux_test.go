@@ -198,7 +198,9 @@ func TestExecExitsAfterDeliberateSecondCtrlC(t *testing.T) {
 	r.until("the command's exit", func() bool { return r.state("child") == "" })
 }
 
-const nestedExec = `./solotick --table locks exec inner --grace 10m -- bash -c '
+// Without a trap, Ctrl-C kills a shell that has forked but is not waiting yet. Its child would then be
+// a new orphan without an environment, which solotick can miss.
+const nestedExec = `trap : INT; ./solotick --table locks exec inner --grace 10m -- bash -c 'trap : INT
 	echo $PPID >inner.pid; (set -m; ./worker orphan &); env -i PATH="$PATH" ./worker child; echo done'; echo done`
 
 func TestNestedExecPassesOnSIGTERM(t *testing.T) {
