@@ -27,6 +27,9 @@ const (
 // Client is the subset of *dynamodb.Client that lockkit uses. It must be safe for concurrent
 // use and must not modify its inputs, because requests share data.
 //
+// Use a client without X-Ray's middleware, which logs an error for each heartbeat because
+// heartbeats lack your context's values.
+//
 // If the application uses all connections of a shared HTTP client (MaxConnsPerHost), renewals
 // cannot be sent and the lease expires. The error reports this cause. To avoid it, give
 // lockkit a dedicated HTTP client:

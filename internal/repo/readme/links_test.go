@@ -44,16 +44,16 @@ func TestReleasedLinksResolve(t *testing.T) {
 			alert-bypasses-the-lock alert-closed alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
 			alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-off alert-overdue alert-recovered
 			alert-skipped-items alert-still-paused alert-test lock-table-outage pause-or-stop-a-job repair-a-lock rerun-a-tick
-			restore-the-table the-lock-has-no-progress unblock-a-job web-ui`,
+			rerun-ticks-that-one-run-covered restore-the-table the-lock-has-no-progress unblock-a-job web-ui`,
 		"alerts.md":        "add-or-restore-an-email-subscription",
 		"architecture.md":  "lock-item",
 		"commands.md":      "",
 		"concepts.md":      "health",
 		"configuration.md": "",
-		"deploy.md":        "deploy-a-go-job-with-typescript-or-sam get-the-library permissions",
+		"deploy.md":        "deploy-a-go-job-with-typescript-or-sam get-the-library permissions use-a-secret-or-a-database",
 		"election.md":      "",
 		"fencing.md":       "",
-		"guarantees.md":    "catch-up fencing triggers",
+		"guarantees.md":    "catch-up fencing kinds-of-job triggers",
 		"install.md":       "add-a-function",
 		"jobs.md":          "kinds-of-handler policies",
 		"languages.md":     "fence-dynamodb-writes python-and-nodejs-clients run-api tests-and-bundlers",
@@ -62,11 +62,12 @@ func TestReleasedLinksResolve(t *testing.T) {
 		"lock.md":          "",
 		"long-jobs.md":     "partitions",
 		"moves.md":         "record-work-done-without-the-lock",
+		"permissions.md":   "alert-topic",
 		"platform.md":      "permissions upgrade",
 		"recipes.md":       "daily-weekly-and-hourly-jobs",
 		"repairs.md":       "repair-a-lock",
 		"template.md":      "named-jobs",
-		"testing.md":       "unit-tests",
+		"testing.md":       "crash-tests unit-tests",
 		"verify.md":        "",
 	}
 	for name, want := range released {

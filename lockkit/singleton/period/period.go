@@ -48,6 +48,8 @@ type Calendar struct {
 	// First is the key of the first period to process. A new job starts there, unless CatchUp or
 	// ExpectedInterval limits its first interval.
 	//
+	// First has no default, because a copied date could bill years of the past.
+	//
 	// First is only a lower bound. To process earlier periods after a tick has completed, lower
 	// First, and then force the ticks that followed those periods.
 	First string

@@ -68,5 +68,7 @@
 // If an upstream job is late, the downstream job's next interval is longer than usual. A short
 // CatchUp then drops the oldest data. `solotick scan` and `cdk synth` warn if CatchUp is too short.
 //
+// If you delete an upstream job's trigger, the observer can report the downstream job as failing.
+//
 // `solotick run` cannot run a downstream tick until the upstream jobs have completed that tick.
 package reconcile
