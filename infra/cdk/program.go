@@ -12,8 +12,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 
+	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awss3assets"
 	"golang.org/x/mod/modfile"
 
 	"github.com/solotick/solotick/internal/bootstrap"
@@ -166,6 +169,31 @@ func modulePath(dir string) string {
 		return ""
 	}
 	return modfile.ModulePath(text)
+}
+
+// reportMissingLibrary makes synthesis report a Go executable that cannot take the job's lock. It adds an
+// info, because a warning would fail `cdk deploy --strict`. It cannot read zip files, images or code in S3.
+func (j *SingletonJob) reportMissingLibrary() {
+	asset, ok := j.Function.Node().TryFindChild(new("Code")).(awss3assets.Asset)
+	if !ok {
+		return
+	}
+	dir := *asset.AssetPath()
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(*awscdk.Stage_Of(asset).Outdir(), dir)
+	}
+
+	built, err := buildinfo.ReadFile(filepath.Join(dir, "bootstrap"))
+	if err != nil || (built.Main.Path == "" && len(built.Deps) == 0) { // some builds record no modules
+		return
+	}
+	isLibrary := func(m *debug.Module) bool { return m.Path == version.Module }
+	if isLibrary(&built.Main) || slices.ContainsFunc(built.Deps, isLibrary) {
+		return
+	}
+
+	message := fmt.Sprintf("The executable of job %q was built without solotick, so it takes no lock and ignores a pause. Call solotick.Start in its main, and rebuild it before you deploy.", j.Spec.Name)
+	awscdk.Annotations_Of(j.Construct).AddInfoV2(new("solotick:"+j.Spec.Name+":executable"), &message)
 }
 
 // releaseWarnings reports a version mismatch between an executable and the constructs. This

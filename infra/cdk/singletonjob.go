@@ -49,7 +49,8 @@ type SingletonJobProps struct {
 	// Spec has a Timeout, the two must match. Metrics require JSON logs, which solotick.Start writes.
 	//
 	// A Go function must call solotick.Start, not lambda.Start or solotick.Wrap. The function must
-	// serve only this job, because it then rejects other events, such as HTTP requests.
+	// serve only this job, because it then rejects other events, such as HTTP requests. The construct
+	// does not build Function. Unless the CDK does, as for a GoFunction, rebuild it before each deployment.
 	//
 	// Remove the function's own triggers, retry settings and destinations, also in other stacks. With
 	// an old rule or schedule, the job runs for both triggers and can repeat its work. Synthesis names
@@ -172,6 +173,9 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		j.Function = p.Function
 		j.Logs = p.FunctionLogs
 		j.reportOtherTriggers()
+	}
+	if p.Wrapper == nil {
+		j.reportMissingLibrary()
 	}
 	j.configurePublishedVersion()
 
