@@ -61,7 +61,10 @@ type SingletonJobProps struct {
 	// see "Kinds of handler" in docs/jobs.md. The job also does not know which work the function has
 	// already done. Before you deploy, follow "Record work done without the lock" in docs/moves.md.
 	Function awslambda.Function
-	// FunctionLogs is the log group of Function. If it is nil, the job has no metrics.
+	// FunctionLogs is the log group of Function. If it is nil, the job has no metrics, `solotick why` names
+	// no log, and `solotick check` cannot test the schedule. To use Lambda's default group, pass
+	// "/aws/lambda/" and the function's name to awslogs.LogGroup_FromLogGroupName. With per-job alarms, that
+	// group must already exist.
 	FunctionLogs awslogs.ILogGroup
 	// Wrapper is required if Function is not written in Go.
 	Wrapper *Wrapper
