@@ -47,6 +47,7 @@ type SingletonJobProps struct {
 	// Function is an existing function to use instead of Entry or Code. It keeps its timeout, memory,
 	// role and log group. With the default lease, that timeout must cover the work plus 43 seconds. If
 	// Spec has a Timeout, the two must match. Metrics require JSON logs, which solotick.Start writes.
+	// In a VPC, the function needs routes to DynamoDB and EventBridge.
 	//
 	// A Go function must call solotick.Start, not lambda.Start or solotick.Wrap. The function must
 	// serve only this job, because it then rejects other events, such as HTTP requests. The construct
