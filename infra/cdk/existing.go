@@ -46,38 +46,47 @@ func (p *SingletonJobProps) configureFunction(failed awssqs.Queue) {
 	})
 }
 
-// reportOtherTriggers makes synthesis name each other trigger of the job's function. It adds an info,
-// because a warning would fail `cdk deploy --strict` for an existing stack.
+// convertedJobs holds the jobs that have an existing function, by the function's stack. They share one
+// search, because each resource of the stack takes several requests to Node.js.
+var convertedJobs = map[awscdk.Stack][]*SingletonJob{}
+
+// reportOtherTriggers makes synthesis name each other trigger of the job's function.
 //
 // The search runs as a validation, when the app has finished. An aspect could run earlier, and the CDK
 // may cache a rule's resolved targets, so that the template would lack a target that was added later.
 func (j *SingletonJob) reportOtherTriggers() {
-	j.Construct.Node().AddValidation(&validation{func() []string {
-		for _, path := range j.otherTriggers() {
-			message := fmt.Sprintf("%s also invokes the function of job %q. The job can run for both triggers and repeat its work. Delete that trigger, or remove only this function if the rule has other targets.", path, j.Spec.Name)
-			awscdk.Annotations_Of(j.Construct).AddInfoV2(jsii.String("solotick:"+j.Spec.Name+":trigger"), &message)
-		}
-		return nil
-	}})
+	stack := awscdk.Stack_Of(j.Function)
+	if convertedJobs[stack] == nil {
+		stack.Node().AddValidation(&validation{func() []string {
+			nameOtherTriggers(resourcesOf(stack), convertedJobs[stack])
+			return nil
+		}})
+	}
+	convertedJobs[stack] = append(convertedJobs[stack], j)
 }
 
-// otherTriggers returns the paths of the enabled rules and schedules that invoke the job's function,
-// except for the job's own schedule. It searches only the function's stack.
-func (j *SingletonJob) otherTriggers() (paths []string) {
-	stack := awscdk.Stack_Of(j.Function)
-	resources := resourcesOf(stack)
-	arns := invocableARNs(j.Function, resources)
-	invokesFunction := func(target any) bool {
-		fields, _ := target.(map[string]any)
-		return slices.ContainsFunc(arns, func(arn any) bool { return reflect.DeepEqual(fields["arn"], arn) })
+// nameOtherTriggers adds an info for each enabled rule or schedule that invokes a job's function, except for
+// the job's own schedule. A warning would fail `cdk deploy --strict` for an existing stack.
+func nameOtherTriggers(resources []awscdk.CfnResource, jobs []*SingletonJob) {
+	targets := make([][]any, len(resources))
+	for i, r := range resources {
+		targets[i] = enabledTargets(r)
 	}
 
-	for _, r := range resources {
-		if r != awscdk.CfnResource(j.Schedule) && slices.ContainsFunc(enabledTargets(r), invokesFunction) {
-			paths = append(paths, *r.Node().Path())
+	for _, j := range jobs {
+		arns := invocableARNs(j.Function, resources)
+		invokesFunction := func(target any) bool {
+			fields, _ := target.(map[string]any)
+			return slices.ContainsFunc(arns, func(arn any) bool { return reflect.DeepEqual(fields["arn"], arn) })
+		}
+
+		for i, r := range resources {
+			if r != awscdk.CfnResource(j.Schedule) && slices.ContainsFunc(targets[i], invokesFunction) {
+				message := fmt.Sprintf("%s also invokes the function of job %q. The job can run for both triggers and repeat its work. Delete that trigger, or remove only this function if the rule has other targets.", *r.Node().Path(), j.Spec.Name)
+				awscdk.Annotations_Of(j.Construct).AddInfoV2(jsii.String("solotick:"+j.Spec.Name+":trigger"), &message)
+			}
 		}
 	}
-	return paths
 }
 
 // invocableARNs returns the resolved ARNs of a function, and of its aliases and versions among the resources.
@@ -104,6 +113,9 @@ func invocableARNs(f awslambda.Function, resources []awscdk.CfnResource) []any {
 
 // enabledTargets returns the resolved targets of an enabled rule or schedule, and nil for any other resource.
 func enabledTargets(r awscdk.CfnResource) (targets []any) {
+	// jsii panics for some valid targets, such as Fn::If. A hint must not fail the synthesis.
+	defer func() { _ = recover() }()
+
 	enabled := func(state *string) bool { return state == nil || *state != "DISABLED" }
 
 	switch trigger := r.(type) {

@@ -2,6 +2,8 @@ package cdk_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambdadestinations"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsscheduler"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
+	"github.com/aws/aws-cdk-go/awscdk/v2/cloudformationinclude"
 	"github.com/aws/aws-cdk-go/awscdk/v2/interfaces/interfacesawsevents"
 	"github.com/aws/constructs-go/constructs/v10"
 
@@ -101,6 +104,35 @@ func TestSynthesisNamesOtherTriggersOfFunction(t *testing.T) {
 	}
 	if warnings := annotations(w.stack, "warning"); warnings != nil {
 		t.Errorf("cdk deploy --strict would fail: %q", warnings)
+	}
+}
+
+func TestTriggerSearchAcceptsIncludedRuleWithCondition(t *testing.T) {
+	const included = `
+Conditions: {Prod: !Equals [!Ref "AWS::Region", us-east-1]}
+Resources:
+  Queue: {Type: AWS::SQS::Queue}
+  Rule:
+    Type: AWS::Events::Rule
+    Properties:
+      ScheduleExpression: rate(1 hour)
+      Targets: [!If [Prod, {Id: a, Arn: !GetAtt Queue.Arn}, !Ref "AWS::NoValue"]]
+`
+	file := filepath.Join(t.TempDir(), "included.yaml")
+	if err := os.WriteFile(file, []byte(included), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	w := newWorld(t)
+	cloudformationinclude.NewCfnInclude(w.stack, new("Included"), &cloudformationinclude.CfnIncludeProps{TemplateFile: &file})
+	for _, name := range []string{"refill", "report"} {
+		f := w.goFunction(name+"Function", awslambda.FunctionProps{})
+		addRule(w.stack, name+"Rule", hourlyRule(), f)
+		w.job(cdk.SingletonJobProps{Spec: job.Spec{Name: name, Schedule: "rate(1 hour)"}, Function: f})
+	}
+
+	if infos := w.synthesizedInfos(); len(infos) != 2 {
+		t.Errorf("got the infos %q, want one for each job", infos)
 	}
 }
 
