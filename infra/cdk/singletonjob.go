@@ -37,6 +37,9 @@ type SingletonJobProps struct {
 	// `cdk destroy` therefore need code that compiles. Only the executable is deployed, so embed any
 	// other files.
 	//
+	// The build ignores -tags and -ldflags in GOFLAGS, but inherits variables such as GOARM64. A test of
+	// your stack must first change to the app's directory, for example with t.Chdir("..").
+	//
 	// The build is for [Hosting.Architecture], or else for arm64. If you switch from a Code that was
 	// built for amd64, set Architecture to keep the function on x86_64.
 	Entry string
