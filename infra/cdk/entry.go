@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
+	"github.com/aws/constructs-go/constructs/v10"
 )
 
 // checkEntry rejects an Entry that is not a directory.
@@ -20,6 +21,29 @@ func checkEntry(entry string) error {
 		return fmt.Errorf("invalid Entry %q: %s is not a directory; name the directory of a main package, relative to the directory in which the CDK app runs", entry, source)
 	}
 	return nil
+}
+
+// builtEntries holds the results of buildEntryOnce. It needs no mutex, because jsii allows no concurrent calls.
+var builtEntries = map[entryBuild]string{}
+
+type entryBuild struct {
+	app                  constructs.IConstruct
+	source, architecture string
+}
+
+// buildEntryOnce is like buildEntry, but an app's stacks and stages share one build. The CDK would discard
+// the later builds, because it copies each directory only once per app.
+func buildEntryOnce(scope constructs.Construct, entry string, architecture awslambda.Architecture) (dir string, err error) {
+	source, err := filepath.Abs(entry)
+	if err != nil {
+		return "", err
+	}
+
+	key := entryBuild{scope.Node().Root(), source, *architecture.Name()}
+	if builtEntries[key] == "" {
+		builtEntries[key], err = buildEntry(entry, architecture)
+	}
+	return builtEntries[key], err
 }
 
 // buildEntry builds the main package in the directory entry, and returns a directory that contains

@@ -102,6 +102,27 @@ func TestEntryBuildsCurrentSource(t *testing.T) {
 	}
 }
 
+func TestEntryIsBuiltOncePerApp(t *testing.T) {
+	entryModule(t)
+	addStage := func(w *world, name, entry string) error {
+		stack := awscdk.NewStack(awscdk.NewStage(awscdk.Stage_Of(w.stack), &name, nil), new("shop"), nil)
+		_, err := cdk.NewFunction(stack, "Report", &cdk.FunctionProps{Entry: entry, Timeout: spec.Timeout})
+		return err
+	}
+	w := newWorld(t)
+	if err := addStage(w, "test", "report"); err != nil {
+		t.Fatal(err)
+	}
+
+	t.Setenv("PATH", "") // any further build fails
+	if err := addStage(w, "prod", "./report/"); err != nil {
+		t.Errorf("the second stage: %v", err)
+	}
+	if err := addStage(newWorld(t), "test", "report"); err == nil {
+		t.Error("another app reused the build, although its source or cache directory can differ")
+	}
+}
+
 func TestEntryBuildsForArchitectureOrARM(t *testing.T) {
 	entryModule(t)
 	_, x86 := synthesizeJob(t, cdk.SingletonJobProps{Entry: "report", Hosting: cdk.Hosting{Architecture: awslambda.Architecture_X86_64()}})

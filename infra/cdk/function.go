@@ -62,7 +62,7 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 	}
 
 	if p.Entry != "" {
-		if p.Code, err = buildEntry(p.Entry, p.Architecture); err != nil {
+		if p.Code, err = buildEntryOnce(scope, p.Entry, p.Architecture); err != nil {
 			return nil, fmt.Errorf("cdk: NewFunction %q: %w", id, err)
 		}
 	}

@@ -135,7 +135,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	}
 
 	if p.Entry != "" {
-		if p.Code, err = buildEntry(p.Entry, p.Architecture); err != nil {
+		if p.Code, err = buildEntryOnce(scope, p.Entry, p.Architecture); err != nil {
 			return nil, fmt.Errorf("cdk: job %q: %w", p.Spec.Name, err)
 		}
 	}
