@@ -13,17 +13,19 @@ Resources:
   Refill:
     Type: AWS::Serverless::Function
     Metadata:
-      SkipBuild: true # CodeUri already has the executable
+      BuildMethod: makefile
     Properties:
       FunctionName: !Sub ${AWS::StackName}-refill # a new name gives the job a new lock
       Runtime: provided.al2023
-      Architectures: [x86_64] # must match GOARCH
+      Architectures: [x86_64] # must match GOARCH in the Makefile
       Handler: bootstrap
-      CodeUri: dist/refill
+      # Name the whole module, because SAM's cache ignores changes outside this directory.
+      # Deploy with `make deploy`. Without a build, SAM would upload every file, including .env.
+      CodeUri: .
       Timeout: 120 # includes the wait for a crashed run's lease
       Environment:
         Variables:
-          SOLOTICK_SPEC: '{"name": "refill"}' # the job.Spec, except for its schedule
+          SOLOTICK_SPEC: '{"name": "refill"}' # the job's settings
           SHOP_TABLE: !Ref Shop
       Policies:
         - "{{resolve:ssm:/solotick/policy}}"
@@ -33,7 +35,6 @@ Resources:
               Action: dynamodb:UpdateItem
               Resource: !GetAtt Shop.Arn
       Events:
-        # The Schedule in the Go code creates no trigger.
         Hourly:
           Type: Schedule
           Properties:

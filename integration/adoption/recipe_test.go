@@ -35,14 +35,21 @@ func TestGoJobRecipes(t *testing.T) {
 
 	a.shell(strictMac + a.sample("deploy.md", "commands: copy example", "CLONE", shell.Line(clone)))
 	a.dir = filepath.Join(a.dir, "go-job")
-	// The emulator runs functions on the local architecture.
-	a.shell(strictMac + a.sample("deploy.md", "commands: build example", "amd64", runtime.GOARCH))
+	if runtime.GOARCH == "arm64" { // the emulator runs functions on the local architecture
+		a.editFile("app.ts", "X86_64", "ARM_64")
+		a.editFile("template.yaml", "x86_64", "arm64")
+		a.editFile("Makefile", "amd64", "arm64")
+	}
+
+	if out := a.runTool("sam", "! sam deploy 2>&1"); !strings.Contains(out, "Template file not found") {
+		t.Errorf("sam deploy without a build: got %q, want a missing template", out)
+	}
 
 	for _, tool := range []string{"cdk", "sam"} {
 		t.Run(tool, func(t *testing.T) {
 			a := account{t, a.cfg, a.cli, a.dir, a.lastTick}
 			job := "go-job-" + tool + "-refill"
-			a.deployRecipe(tool)
+			redeploy := a.deployRecipe(tool)
 			a.wantExecutableByAll(job)
 			table := a.shopTable(job)
 
@@ -53,9 +60,21 @@ func TestGoJobRecipes(t *testing.T) {
 			}
 			a.wantNumber(table, "quota", "credits", "100")
 
+			// The guide's last command must deploy an edit, and keep the job's lock.
+			a.editFile("refill/main.go", `"100"`, `"200"`)
+			defer a.editFile("refill/main.go", `"200"`, `"100"`)
+			if tool == "sam" {
+				if out := a.runTool(tool, "! sam deploy 2>&1"); !strings.Contains(out, "does not exist") {
+					t.Errorf("sam deploy without a new build: got %q, want missing code", out)
+				}
+			}
+			a.runTool(tool, redeploy)
+
 			a.setCredits(table, "7") // a second reset is visible only after credits were spent
 			a.want(1, "run "+job+tick+" --json", `"outcome":"duplicate"`)
 			a.wantNumber(table, "quota", "credits", "7")
+			a.want(0, "run "+job+pastTick(35*time.Minute), "completed")
+			a.wantNumber(table, "quota", "credits", "200")
 
 			a.want(0, "scan "+job, " job ", "once per tick", "rate(1 hour)")
 			a.want(0, "status", job)
@@ -81,21 +100,32 @@ func pastTick(age time.Duration) string {
 	return " --tick " + time.Now().Add(-age).UTC().Format(time.RFC3339)
 }
 
-// deployRecipe runs the guide's commands for a tool. All but npm can reach only the emulator.
-func (a account) deployRecipe(tool string) {
+// deployRecipe runs the guide's commands for a tool, and returns the last command.
+func (a account) deployRecipe(tool string) (last string) {
 	a.Helper()
-	deploy, err := filepath.Abs("testdata/deploy")
-	a.check(err)
-
 	// There is no terminal on which to approve the IAM changes.
 	commands := a.sample("deploy.md", "commands: deploy with "+tool, "cdk deploy", "cdk deploy --require-approval never")
-	for command := range strings.Lines(commands) {
-		prefix := shell.Line(deploy, tool)
-		if strings.HasPrefix(command, "npm ") {
-			prefix = "npm_config_prefer_offline=true npm_config_audit=false npm_config_update_notifier=false"
-		}
-		a.shell(strictMac + prefix + " " + command)
+	for command := range strings.SplitSeq(commands, "\n") {
+		a.runTool(tool, command)
+		last = command
 	}
+	return last
+}
+
+// runTool runs a line of the guide, and returns its output. All commands but npm can reach only the emulator.
+func (a account) runTool(tool, command string) string {
+	a.Helper()
+	if strings.HasPrefix(command, "npm ") {
+		return a.shell(strictMac + "npm_config_prefer_offline=true npm_config_audit=false npm_config_update_notifier=false " + command)
+	}
+	deploy, err := filepath.Abs("testdata/deploy")
+	a.check(err)
+	return a.shell(strictMac + shell.Line(deploy, tool, "sh", "-c", command))
+}
+
+func (a account) editFile(name, from, to string) {
+	a.Helper()
+	a.writeFile(name, strings.ReplaceAll(read(a.T, a.dir, name), from, to))
 }
 
 // wantExecutableByAll checks the mode of the deployed executable. Unlike the emulator, Lambda runs it

@@ -70,7 +70,11 @@ func TestReadmeSnippetMatchesDeployedLines(t *testing.T) {
 func TestExampleHasReadmeJob(t *testing.T) {
 	const example = "../../examples/go-job/refill/main.go"
 	_, code, _ := strings.Cut(read(t, example), "\n") // omit the package comment
-	if want := readme.Block(t, "../../README.md", "file: refill/main.go"); !slices.Equal(strings.Fields(code), strings.Fields(want)) {
+	code = regexp.MustCompile(` // .*`).ReplaceAllString(code, "")
+
+	// The example's schedule is only in its templates.
+	want := strings.Replace(readme.Block(t, "../../README.md", "file: refill/main.go"), `, Schedule: "rate(1 hour)"`, "", 1)
+	if !slices.Equal(strings.Fields(code), strings.Fields(want)) {
 		t.Errorf("%s differs from the README's job:\n%s", example, want)
 	}
 }
