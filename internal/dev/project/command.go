@@ -211,7 +211,7 @@ func (in *input) parseCommands(texts []string) (map[string]command, error) {
 func mayBePackage(j schema.JobSettings, inGo bool) bool {
 	a := j.Adoption
 	unwrapped := a != nil && !a.Installed
-	return unwrapped && ((inGo && !a.Source) || usesLibrary(goSource(j)))
+	return unwrapped && ((inGo && !a.Source) || usesLibrary(goSource(j.Wrapped, a.ID)))
 }
 
 // leaveToPackages removes a template's function from the jobs. If the function's runtime can run

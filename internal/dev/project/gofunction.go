@@ -20,7 +20,7 @@ type goFunction struct {
 }
 
 func newGoFunction(name string, j schema.JobSettings) goFunction {
-	return goFunction{JobSettings: j, name: name, dir: goSource(j)}
+	return goFunction{JobSettings: j, name: name, dir: goSource(j.Wrapped, j.Adoption.ID)}
 }
 
 // mayBeGo reports whether a Lambda runtime can run a Go binary. An image has no runtime.
@@ -29,14 +29,13 @@ func mayBeGo(runtime string) bool {
 }
 
 // goSource returns the directory of the Go package that `sam build` would compile, or "".
-func goSource(j schema.JobSettings) string {
-	code := j.Wrapped
+func goSource(code *schema.Wrapped, logicalID string) string {
 	if code.Code == "" || !mayBeGo(code.Runtime) {
 		return ""
 	}
 	candidates := []string{".", code.Handler}
 	if code.Build == "makefile" {
-		candidates = append(recipePaths(readAll(filepath.Join(code.Code, "Makefile")), "build-"+j.Adoption.ID), ".")
+		candidates = append(recipePaths(readAll(filepath.Join(code.Code, "Makefile")), "build-"+logicalID), ".")
 	}
 	for _, path := range candidates {
 		path = filepath.Join(code.Code, path)

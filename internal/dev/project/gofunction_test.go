@@ -28,7 +28,7 @@ func TestGoSource(t *testing.T) {
 		{"A", schema.Wrapped{Runtime: "python3.13", Code: "cmd/a"}, ""},
 	} {
 		c.code.Code = filepath.Join(root, c.code.Code)
-		got := goSource(schema.JobSettings{Wrapped: &c.code, Adoption: &schema.Adoption{ID: c.id}})
+		got := goSource(&c.code, c.id)
 		if strings.TrimPrefix(got, root+"/") != c.want {
 			t.Errorf("%s, %+v: got %q, want %q", c.id, c.code, got, c.want)
 		}

@@ -27,7 +27,7 @@ func (l *loader) asNonJob(p program, binary []byte) (program, error) {
 	}
 
 	name := filepath.Base(p.dir)
-	settings, notes := l.input.functionSettings(name)
+	settings, notes := l.input.functionSettings(p.dir)
 	l.input.addJob(name, settings)
 	l.input.notes = slices.Concat(l.input.notes, notes, l.input.missingNotes(l.Options, name))
 
@@ -44,15 +44,21 @@ func linksLambdaStart(binary []byte) bool {
 	return bytes.Contains(binary, symbolPrefix)
 }
 
-// functionSettings returns the settings of the template's function that is named like a directory.
-// If the template has no such function, or several, it returns a note instead.
-func (in *input) functionSettings(dir string) (settings schema.JobSettings, notes []string) {
+// functionSettings returns the settings of the template's function that is built from a directory, or
+// else is named like it. If the template has no such function, or several, it returns a note instead.
+func (in *input) functionSettings(path string) (settings schema.JobSettings, notes []string) {
 	functions := in.schema.Functions
 	if len(functions) == 0 {
 		return settings, nil
 	}
 
 	ids := slices.Sorted(maps.Keys(functions))
+	built := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !sameFile(goSource(functions[id].Code, id), path) })
+	if len(built) == 1 {
+		return functions[built[0]].JobSettings, nil
+	}
+
+	dir := filepath.Base(path)
 	var matches []string
 	for _, id := range ids {
 		if slices.ContainsFunc(functions[id].Names, func(name string) bool { return nameStem(name) == nameStem(dir) }) {

@@ -235,3 +235,20 @@ func describeNonJob(t *testing.T, dir string, o Options) (Function, []string) {
 	}
 	return complete[0].function, in.notes
 }
+
+func TestNonJobPrefersCodeURIToName(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, map[string]string{"users/create/main.go": "", "orders/create/main.go": "", "cmd/api/main.go": "", "template.yaml": `
+Resources:
+  Create: {Type: AWS::Serverless::Function, Properties: {CodeUri: users/create, Timeout: 1}}
+  CreateOrder: {Type: AWS::Serverless::Function, Properties: {CodeUri: orders/create, Timeout: 2}}
+  Service: {Type: AWS::Serverless::Function, Properties: {CodeUri: cmd/api/, Timeout: 4}}
+`})
+
+	for code, want := range map[string]time.Duration{"users/create": time.Second, "orders/create": 2 * time.Second, "cmd/api": 4 * time.Second} {
+		f, notes := describeNonJob(t, filepath.Join(dir, code), Options{Schemas: []string{filepath.Join(dir, "template.yaml")}})
+		if f.Spec.Timeout != want || len(notes) > 0 {
+			t.Errorf("%s: got the timeout %s and the notes %q, want %s and none", code, f.Spec.Timeout, notes, want)
+		}
+	}
+}

@@ -116,6 +116,9 @@ func parseSchema(text []byte, file string, parameters map[string]string) (schema
 			}
 		}
 	}
+	for _, f := range s.Functions {
+		anchor(&f.Code.Code)
+	}
 	return s, nil
 }
 

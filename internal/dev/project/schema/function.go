@@ -7,6 +7,7 @@ type Function struct {
 	JobSettings
 	// Names has the logical ID without the CDK's hash, and the FunctionName if that is a literal.
 	Names []string
+	Code  *Wrapped // never nil
 }
 
 // LockTable is a placeholder in the Tables of a [Function]. It replaces the name of the jobs' lock
@@ -35,7 +36,9 @@ func (t template) functions(all map[string]function, lockTables map[string]bool,
 		if name := literal[string](f.FunctionName); name != "" {
 			names = append(names, name)
 		}
-		byID[id] = Function{JobSettings: settings, Names: names}
+		var located JobSettings
+		t.wrap(&located, id, f)
+		byID[id] = Function{JobSettings: settings, Names: names, Code: located.Wrapped}
 	}
 	return byID
 }
