@@ -15,6 +15,7 @@ import (
 
 const (
 	version1      = "github.com/aws/aws-sdk-go"
+	configModule  = "github.com/aws/aws-sdk-go-v2/config"
 	servicePrefix = "github.com/aws/aws-sdk-go-v2/service/"
 )
 
@@ -60,4 +61,12 @@ func numbers(version string) []int {
 // HasVersion1 reports whether a binary contains version 1 of the SDK, which ignores AWS_ENDPOINT_URL.
 func HasVersion1(binary *debug.BuildInfo) bool {
 	return slices.ContainsFunc(binary.Deps, func(m *debug.Module) bool { return m.Path == version1 })
+}
+
+// HasOldConfig reports whether a binary contains a version 2 of the SDK that ignores AWS_ENDPOINT_URL.
+// A binary that imports solotick never does.
+func HasOldConfig(binary *debug.BuildInfo) bool {
+	return slices.ContainsFunc(binary.Deps, func(m *debug.Module) bool {
+		return m.Path == configModule && m.Replace == nil && slices.Compare(numbers(m.Version), numbers("v1.21.0")) < 0
+	})
 }

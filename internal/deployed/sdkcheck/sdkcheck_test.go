@@ -42,3 +42,11 @@ func TestEveryEntryHasVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestHasOldConfig(t *testing.T) {
+	for version, want := range map[string]bool{"v1.9.0": true, "v1.20.0": true, "v1.21.0": false, "v1.100.0": false} {
+		if got := HasOldConfig(&debug.BuildInfo{Deps: []*debug.Module{{Path: configModule, Version: version}}}); got != want {
+			t.Errorf("%s: got %v, want %v", version, got, want)
+		}
+	}
+}
