@@ -25,12 +25,16 @@ func omitUnsupportedIndexes(t *dynamodb.CreateTableInput) (notes []string) {
 		return nil
 	}
 
-	// DynamoDB rejects the definition of an attribute that no key uses.
 	t.GlobalSecondaryIndexes = kept
+	omitUnusedAttributes(t)
+	return notes
+}
+
+// omitUnusedAttributes removes the definitions of attributes that no key uses, which DynamoDB rejects.
+func omitUnusedAttributes(t *dynamodb.CreateTableInput) {
 	t.AttributeDefinitions = slices.DeleteFunc(t.AttributeDefinitions, func(d types.AttributeDefinition) bool {
 		return !isKeyAttribute(t, aws.ToString(d.AttributeName))
 	})
-	return notes
 }
 
 // isMultiAttribute reports whether a key has several partition attributes or several sort attributes.

@@ -45,3 +45,12 @@ func TestReadRejectsIndexWithoutPartitionKey(t *testing.T) {
 		t.Error("Read accepted an index that DynamoDB rejects")
 	}
 }
+
+func TestReadOmitsVectorIndex(t *testing.T) {
+	const documents = `{"TableName":"documents","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
+		"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"},{"AttributeName":"tenant","AttributeType":"S"}],
+		"VectorIndexes":[{"IndexName":"similar","SearchSchema":[{"AttributeName":"tenant","SearchSchemaElementType":"HASH"}]}]}`
+	if _, err := Read([]byte(documents)); err != nil {
+		t.Error(err)
+	}
+}

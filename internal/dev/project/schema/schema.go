@@ -212,6 +212,7 @@ type table struct {
 	KeySchema              []types.KeySchemaElement
 	GlobalSecondaryIndexes []types.LocalSecondaryIndex // decoded as local indexes, so that throughput settings are ignored
 	LocalSecondaryIndexes  []types.LocalSecondaryIndex
+	VectorIndexes          any
 	PrimaryKey             struct{ Name, Type string } // a SimpleTable's key definition
 }
 
@@ -222,6 +223,9 @@ func (t table) input(name string) dynamodb.CreateTableInput {
 	}
 	for _, x := range t.GlobalSecondaryIndexes {
 		in.GlobalSecondaryIndexes = append(in.GlobalSecondaryIndexes, types.GlobalSecondaryIndex{IndexName: x.IndexName, KeySchema: x.KeySchema, Projection: x.Projection})
+	}
+	if t.VectorIndexes != nil { // the emulator has no SearchVectors
+		omitUnusedAttributes(&in)
 	}
 	return in
 }
