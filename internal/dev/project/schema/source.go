@@ -129,6 +129,9 @@ func (t template) job(id string, f function) (j JobSettings, err error) {
 	memory, memoryErr := t.number("MemorySize", f.MemorySize)
 	j.Timeout = time.Duration(seconds) * time.Second
 	j.MemoryMB = memory
+	if f.CapacityProviderConfig != nil { // Managed Instances allow more, and local runs enforce no limit
+		j.MemoryMB = min(memory, job.MaxMemoryMB)
+	}
 	if f.Timeout == nil && f.source() != "" {
 		j.Timeout = unsetTimeout
 	}
