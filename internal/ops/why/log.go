@@ -1,11 +1,13 @@
 package why
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // searchLog returns the command that shows all streams of the function's log, if the operator must look there for a
@@ -70,7 +72,7 @@ func readLog(f *Facts, s story) []Step {
 // is the failed run. Otherwise it is the tick's own run, and the results are zero if the tick has none.
 func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 	if f.runsAfterFailure() {
-		return f.State.Prev.LogStream, f.State.Prev.Started
+		return logOf(f, *f.State.Prev)
 	}
 	lock := health.Worst(f.State, f.Now).State // the job's own lock, unless partitions are unfinished
 	tickInProgress := health.LongTickUnfinished(f.State) && f.afterCompletedTick()
@@ -78,8 +80,7 @@ func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 	failedLater := !lock.Held() && lastFailureText(f, reason) != "" // as in a failed rerun of a completed tick
 	failed := health.LastRunFailed(lock, f.Now) || f.holderDied() || failedLater
 	if asksAboutPresent && failed {
-		last := health.LastRun(lock)
-		return last.LogStream, last.Started
+		return logOf(f, health.LastRun(lock))
 	}
 	switch run := f.mostRelevantRun().(type) {
 	case events.RunStarted:
@@ -88,4 +89,15 @@ func runLog(f *Facts, reason Reason) (stream string, began time.Time) {
 		return run.LogStream, run.Began
 	}
 	return "", time.Time{}
+}
+
+// logOf returns a run's log stream and start time. The lock item drops the stream to make room for a long error,
+// but the history keeps it. Lambda's retries share a request ID, so the run's time must match too.
+func logOf(f *Facts, run control.Record) (stream string, began time.Time) {
+	for _, detail := range f.Runs {
+		if ended, ok := detail.(events.RunEnded); ok && ended.RequestID == run.RequestID && !ended.At.Before(run.Started) {
+			return cmp.Or(run.LogStream, ended.LogStream), run.Started
+		}
+	}
+	return run.LogStream, run.Started
 }
