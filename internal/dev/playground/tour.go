@@ -131,7 +131,7 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	ended, err := p.Board.Await(waiting, func(r board.Run) bool { return r.ID == run.ID && r.Ended != 0 })
 	switch {
 	case err == nil:
-		return run, fmt.Errorf("the run ended (%s) without a fenced write", ended.Outcome)
+		return run, fmt.Errorf("the run ended (%s) without a fenced write; check that the job has work to do", ended.Outcome)
 	case ctx.Err() != nil:
 		return run, fmt.Errorf("the run sent no fenced write: %w", context.Cause(ctx))
 	}

@@ -4,12 +4,14 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestOpenStackWithoutManifestNamesFix(t *testing.T) {
@@ -32,5 +34,22 @@ func TestOpenStackWithoutManifestNamesFix(t *testing.T) {
 				t.Errorf("the error lacks %s: %v", fix, err)
 			}
 		}
+	}
+}
+
+func TestMissingInstallationNamesProjectStacksFirst(t *testing.T) {
+	parameterStore := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if request, _ := io.ReadAll(r.Body); strings.Contains(string(request), `"`+manifest.Root+`"`) {
+			io.WriteString(w, `{"Parameters": [{"Name": "`+manifest.Root+`/shop/jobs/refill"}]}`)
+			return
+		}
+		io.WriteString(w, `{"Parameters": []}`)
+	}))
+	defer parameterStore.Close()
+	isolateConfig(t, parameterStore.URL)
+
+	_, err := operator.OpenStack(t.Context(), connect.Access{Endpoint: parameterStore.URL}, installation.Name, "operator")
+	if err == nil || !regexp.MustCompile("shop.*--region.* install`").MatchString(err.Error()) {
+		t.Errorf("got %v, want the stack's name and then the advice to install", err)
 	}
 }
