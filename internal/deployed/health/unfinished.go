@@ -89,7 +89,7 @@ func (r Report) Unfinished() List {
 	if r.listsUnproven {
 		entries = append(entries, r.UnprovenTicks()...)
 	}
-	entries = slices.DeleteFunc(entries, r.Closures.hide)
+	entries = slices.DeleteFunc(entries, r.isClosed)
 	entries = append(entries, r.redoEntries(entries)...)
 	entries = append(entries, r.skipEntries(entries)...) // it applies the closures itself, to each tick
 	if e, found := r.unfinishedEntry(entries); found {

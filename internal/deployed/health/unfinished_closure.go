@@ -70,6 +70,20 @@ func (all Closures) hide(e Entry) bool {
 	return slices.ContainsFunc(all, func(c Closure) bool { return c.Hides(e) })
 }
 
+// isClosed is like [Closures.hide], but also accepts a gap that several closures cover in turn, because the lock
+// item joins adjacent gaps.
+func (r Report) isClosed(e Entry) bool {
+	for _, c := range r.Closures {
+		start := Entry{Since: e.Since, First: e.First, Last: c.Last, At: e.At}
+		endsInGap := e.Kind == KindGap && c.Last.After(e.Since) && c.Last.Before(e.Last)
+		if endsInGap && c.Hides(start) {
+			e.Since = c.Last
+			e.First = r.firstDue(c.Last, e.Last)
+		}
+	}
+	return r.Closures.hide(e)
+}
+
 // Hides reports whether the closure includes the first and the last tick of an entry. It is false if the
 // entry's evidence arose after the closure, as when a later rerun fails.
 func (c Closure) Hides(e Entry) bool {
