@@ -209,3 +209,28 @@ func TestFlappingTriggerPagesTwice(t *testing.T) {
 		{name: "deleted", run: flap(func(p *pager) { p.DeleteTrigger("export") })},
 	})
 }
+
+// The tick of minute 60 is undelivered, and the trigger goes off before AlertAfter lets that tick page.
+func TestRestoredTriggerAwaitsTickThatHasNotPaged(t *testing.T) {
+	story := func(turnOff func(*pager), page string) func(*pager) {
+		return func(p *pager) {
+			p.DropTicks = true
+			p.expect(75)
+			p.DropTicks = false
+			turnOff(p)
+			p.expect(95, page)
+
+			p.Deploy(p.f)
+			p.expect(115)
+			p.expect(135, "resolve recovered", "notice missed_ticks")
+			p.followMessages("1 tick was missed: 2000-01-03T03:00:00Z")
+			p.wantEachTickOnce()
+		}
+	}
+	f := simulation.Function{Alias: "live", Variables: alertAfter("45m")}
+	runPagerCases(t, []pagerCase{
+		{name: "bypassed", function: f, run: story(func(p *pager) { p.RollBackAlias(p.f) }, "trigger bypassed")},
+		{name: "disabled", function: f, run: story(func(p *pager) { p.Disable("export") }, "trigger disabled")},
+		{name: "deleted", function: f, run: story(func(p *pager) { p.DeleteTrigger("export") }, "trigger disabled")},
+	})
+}
