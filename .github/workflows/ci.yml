@@ -57,6 +57,21 @@ jobs:
           path: build/_artifacts
           if-no-files-found: ignore
 
+  # New seeds can find old faults, so this job is separate, and no change waits for it.
+  random:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
+        with:
+          go-version: "1.26"
+          cache-dependency-path: "**/go.sum"
+      - run: make test-random
+
   full:
     strategy:
       fail-fast: false
