@@ -55,6 +55,7 @@ func follow(ctx context.Context, c *operator.Client, r RunRequest, before contro
 				verb = "failed"
 			}
 			r.Report(fmt.Sprintf("Tick %s: the run %s, and the observer will retry it: %s", show.Moment(ran.Tick, operator.Zone(j)), verb, errtext.Plain(ran.Error)))
+			r.Warn(fmt.Sprintf("the retries may fail too: for the run's log, see `%s`", r.FormatCommand("why", j.Name())))
 			crashed = false // report it only once
 			ran.Error = ""
 		}

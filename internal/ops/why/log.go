@@ -43,27 +43,43 @@ func firstJudgedTick(steps []Step) (first time.Time) {
 }
 
 // failedStart returns the time of a tick that has no recorded run, as after an import error. It reports false unless
-// the advice is to run or await that tick, or the job is failing.
+// the advice is to run or await that tick, or the job or an invocation has failed.
 func failedStart(f *Facts, s story, advice Step) (_ time.Time, found bool) {
+	if f.FailedRequest != nil {
+		return f.FailedRequest.At, true
+	}
+
 	newRateOverdue := f.Tick.IsZero() && !f.State.Exists && !f.Health.Overdue.IsZero() // its ticks are unknown
 	if newRateOverdue {
 		return f.Health.Since, true
 	}
 
-	notStarted := s.tick.reason == JustDue && !f.State.Held()
+	expected := f.Due || health.LongTickUnfinished(f.State) // the observer can choose a tick that no schedule has
+	notStarted := (f.Letter != nil && f.afterCompletedTick()) || (s.tick.reason == JustDue && !f.State.Held())
 	needsRun := advice.Command.effect == runs || notStarted || (f.Health.Failure != "" && f.afterCompletedTick())
 	logIrrelevant := slices.Contains([]Reason{Completed, Disabled}, s.tick.reason) || (f.superseded() && f.CatchesUp())
-	return f.Tick, f.Due && len(f.Runs) == 0 && needsRun && !logIrrelevant
+	return f.Tick, expected && len(f.Runs) == 0 && needsRun && !logIrrelevant
 }
 
-// readLog returns the command that shows the log of the run that the diagnosis is about. It returns nil if
-// that run's log stream or start time is unknown, or if there is no LogCommand.
+// readLog returns the command that shows the log of the run that the diagnosis is about. After a failure, it
+// shows all streams if the run's is unknown: the lock item has no room for a stream of a stack's log group.
 func readLog(f *Facts, s story) []Step {
 	stream, began := runLog(f, s.lead.reason)
-	if f.LogCommand == nil || stream == "" || began.IsZero() {
+	switch {
+	case f.LogCommand == nil || began.IsZero():
 		return nil
+	case stream != "":
+		return []Step{investigation(f.LogCommand(stream, began)).introduce("To read the run's log:")}
+	case f.Latest && f.lastAttemptFailed():
+		return []Step{investigation(f.LogCommand("", began)).introduce("To read the function's log:")}
 	}
-	return []Step{investigation(f.LogCommand(stream, began)).introduce("To read the run's log:")}
+	return nil
+}
+
+// lastAttemptFailed reports whether the operator has a cause to look for. The job's health alone says so only
+// after a long job's third attempt, or a minute after a dead holder's lease has ended.
+func (f *Facts) lastAttemptFailed() bool {
+	return f.Health.Failure != "" || f.holderDied() || health.LastRunFailed(health.Worst(f.State, f.Now).State, f.Now)
 }
 
 // runLog returns the log stream and start time of the run whose log the operator needs.
