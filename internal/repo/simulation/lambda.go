@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -141,7 +142,17 @@ func (s *Installation) Send(target string, payload []byte, delay time.Duration) 
 		return requestID
 	}
 	for _, delay := range s.delays(payload, delay) {
-		s.async(delay, v.retries, func() bool { return s.invoke(target, requestID, payload).Err == nil })
+		letter := lambda.DeadLetter{Function: target, RequestID: requestID, Payload: payload, Reason: "RetriesExhausted"}
+		s.async(delay, v.retries, func() bool {
+			err := s.invoke(target, requestID, payload).Err
+			letter.Attempts++
+			if err != nil && letter.Attempts > v.retries {
+				letter.ErrorMessage = err.Error()
+				letter.Time = time.Now()
+				s.Edit(func() { s.letters = append(s.letters, letter) })
+			}
+			return err == nil
+		})
 	}
 	return requestID
 }
@@ -249,4 +260,9 @@ func (l lambdaService) InvokeAsync(target string, payload []byte, _ int) ([]stri
 	return []string{l.s.Send(target, payload, l.s.latency)}, nil
 }
 
-func (lambdaService) DeadLetters(string) []lambda.DeadLetter { return nil }
+// DeadLetters returns the events that failed every attempt. Commands read them only if the job names its queue.
+func (l lambdaService) DeadLetters(function string) []lambda.DeadLetter {
+	l.s.mu.Lock()
+	defer l.s.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(l.s.letters), func(letter lambda.DeadLetter) bool { return letter.Function != function })
+}
