@@ -341,3 +341,19 @@ func TestNewJobIsNotDiagnosedAsFailed(t *testing.T) {
 		})
 	}
 }
+
+func TestFirstFailureIsNotHiddenByScheduleEdit(t *testing.T) {
+	simulation.Run(t, simulation.Options{CLI: simulatedCLI, Stack: true}, func(sim *simulation.Installation) {
+		s := &shop{Installation: sim}
+		j := manifest.Job{Spec: job.Spec{Name: "report", Schedule: simulation.Hourly, Timeout: time.Minute}.WithDefaults()}
+		s.DeployJob(j).Work = failsWith(simulation.ErrDown)
+		s.Until(nightMinute(80))
+		j.Spec.Schedule = "cron(10 * * * ? *)"
+		s.DeployJob(j)
+		s.Until(nightMinute(100))
+
+		const advice = "why report --at 2000-01-03T03:00:00Z"
+		s.wantCause("why", s.Shell("--stack solotick why report").String(), "last run failed.*"+advice)
+		s.wantCause("the advice", s.Shell("--stack solotick "+advice).String(), simulation.ErrDown.Error())
+	})
+}
