@@ -46,6 +46,14 @@ type Ran struct {
 // Done reports whether the run completed.
 func (r Ran) Done() bool { return r.Outcome == string(singleton.Completed) }
 
+// Failed reports whether the run failed or crashed. It is false for a run that was skipped, paused or stopped.
+func (r Ran) Failed() bool {
+	if r.Done() || r.Displaced() || strings.HasPrefix(r.Error, trigger.NotRun) {
+		return false
+	}
+	return r.Outcome == invocation.NoOutcome || singleton.Outcome(r.Outcome).Err() || r.Outcome == string(why.DeadHolder)
+}
+
 // Invocation is the response to a function invocation.
 type Invocation struct {
 	invocation.Response
