@@ -49,7 +49,7 @@ func TestMissingInstallationNamesProjectStacksFirst(t *testing.T) {
 	isolateConfig(t, parameterStore.URL)
 
 	_, err := operator.OpenStack(t.Context(), connect.Access{Endpoint: parameterStore.URL}, installation.Name, "operator")
-	if err == nil || !regexp.MustCompile("shop.*--region.* install`").MatchString(err.Error()) {
+	if err == nil || !regexp.MustCompile("shop.*--stack.*--region.* install`").MatchString(err.Error()) {
 		t.Errorf("got %v, want the stack's name and then the advice to install", err)
 	}
 }
