@@ -81,6 +81,7 @@ func (r Report) isClosed(e Entry) bool {
 			e.First = r.firstDue(c.Last, e.Last)
 		}
 	}
+
 	return r.Closures.hide(e)
 }
 

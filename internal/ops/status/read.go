@@ -75,7 +75,7 @@ func readJob(ctx context.Context, c *operator.Client, j catalog.Job) reading {
 	if isBroken {
 		result.status.State = "broken"
 		result.status.Faults = []string{broken.Error()}
-	} else if result.status.State == "running" && c.HolderResponded(ctx, j, lock) {
+	} else if result.status.State == "running" && c.HolderResponse(ctx, j, lock) != nil {
 		result.status.State = "dead" // the invocation has returned its response, so it cannot be running
 	}
 	hasDeadLetterQueue := j.Failed != "" || j.Undelivered != ""

@@ -25,6 +25,7 @@ func (f *Facts) Remember(r *control.Record) {
 	}
 
 	recorded := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
+	stream := r.LogStream
 	var source events.Kind // only the start event knows what started the run
 	for i, detail := range f.Runs {
 		event := detail.About()
@@ -39,21 +40,47 @@ func (f *Facts) Remember(r *control.Record) {
 		}
 		if start, isStart := detail.(events.RunStarted); isStart { // the record replaces the run's start event
 			source = start.TickSource
+			stream = cmp.Or(stream, start.LogStream)
 			f.Runs = slices.Delete(f.Runs, i, i+1)
 			break
 		}
 	}
 
 	if r.Ended.IsZero() {
-		f.Runs = append(f.Runs, events.RunStarted{Header: recorded, Began: r.Started, LogStream: r.LogStream})
+		f.Runs = append(f.Runs, events.RunStarted{Header: recorded, Began: r.Started, LogStream: stream})
 	} else {
 		f.Runs = append(f.Runs, events.RunEnded{
 			Header: recorded, Began: r.Started, Outcome: r.Outcome, Error: r.Err,
-			TickSource: source, LogStream: r.LogStream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
+			TickSource: source, LogStream: stream, WorkedMS: r.Ended.Sub(r.Started).Milliseconds(),
 		})
 	}
 
 	f.SortRuns()
+}
+
+// recordOf converts a RunStarted or RunEnded to the form of the lock item.
+func recordOf(event events.Detail) *control.Record {
+	r := &control.Record{Tick: event.About().Tick, RequestID: event.About().RequestID}
+	switch run := event.(type) {
+	case events.RunStarted:
+		r.Started = run.Began
+		r.LogStream = run.LogStream
+	case events.RunEnded:
+		r.Started = run.Began
+		r.LogStream = run.LogStream
+		r.Ended = run.At
+		r.Outcome = run.Outcome
+		r.Err = run.Error
+	}
+	return r
+}
+
+// IsEventOf reports whether a RunStarted or RunEnded belongs to run r. Lambda's retries share a request ID, so the
+// times must match too.
+func IsEventOf(event events.Detail, r *control.Record) bool {
+	earlierAttempt := event.About().At.Before(r.Started)
+	laterAttempt := recordOf(event).Started.Sub(r.Started) > time.Second // the lock item rounds its times
+	return event.About().RequestID == r.RequestID && !earlierAttempt && !laterAttempt
 }
 
 // SortRuns puts the newest run first.
@@ -148,6 +175,11 @@ func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.Afte
 
 // afterCompletedTick reports whether the tick is later than the lock item's last completed tick.
 func (f *Facts) afterCompletedTick() bool { return f.Tick.After(f.State.Tick) }
+
+// asksAboutPresent reports whether the operator asked about the job's current state, or about its unfinished tick.
+func (f *Facts) asksAboutPresent() bool {
+	return f.Latest || (health.LongTickUnfinished(f.State) && f.afterCompletedTick())
+}
 
 // withinCatchUp reports whether the tick is recent enough for the CatchUp limit of the next run. If that limit
 // cuts off no work, NextSince is zero, so the result is true for every tick except the zero time.

@@ -1,0 +1,186 @@
+package why
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+const (
+	minRetryDelay = time.Minute // before Lambda retries a failed invocation
+	maxCause      = 1000        // bytes of the error that [latestCause] quotes
+)
+
+// An attempt combines the records of one invocation. The lock item shortens an error and drops a long stream name,
+// the history can be late, and only Lambda knows the cause of a crash or a failed start.
+type attempt struct {
+	tick     time.Time
+	began    time.Time // the invocation's log starts no earlier
+	lastSeen time.Time // its end, or else its last heartbeat or its start
+	stream   string    // "" if unknown
+	errors   []string  // the known copies of its error, the best first
+	failed   bool
+	recorded bool // the function recorded a run, so it did start
+	ended    bool // the run also recorded its result
+}
+
+// outdates reports whether a, which may be nil, has failed with another error since a dead letter. The operator has
+// probably fixed the letter's cause. No attempt outdates a failed delivery, because a manual run does not test it.
+func (a *attempt) outdates(letter *Letter) bool {
+	if a == nil || len(a.errors) == 0 || letter.Undelivered {
+		return false
+	}
+	return a.tick.Equal(letter.Tick) && a.began.After(letter.At) && !slices.Contains(a.errors, letter.Error)
+}
+
+// latestFailure chooses the invocation whose error and log the operator needs. It returns nil if the latest
+// invocation has not failed. If the operator asked about a past tick, only the invocations of that tick count.
+func latestFailure(f *Facts) *attempt {
+	latest := tickAttempt(f)
+	if f.asksAboutPresent() {
+		last := lockAttempt(f)
+		failedWithoutLock := len(latest.errors) > 0 && latest.began.After(last.lastSeen) && len(f.State.Partitions) == 0
+		if !failedWithoutLock {
+			latest = last
+		}
+	}
+
+	if letter := letterAfter(f, latest); letter != nil {
+		began := slices.MaxFunc([]time.Time{letter.Tick, latest.lastSeen}, time.Time.Compare) // a letter has no start time
+		latest = attempt{tick: letter.Tick, began: began, lastSeen: letter.At, errors: []string{letter.Error}, failed: true}
+	}
+	if r := f.FailedRequest; r != nil && !r.At.Before(latest.lastSeen) {
+		latest = attempt{tick: r.Tick, began: r.At, lastSeen: r.At, errors: []string{cmp.Or(r.Error, r.Outcome)}, failed: true}
+	}
+
+	if !latest.failed {
+		return nil
+	}
+	return &latest
+}
+
+// tickAttempt returns the tick's most relevant run, or the zero attempt.
+func tickAttempt(f *Facts) attempt {
+	if run := f.mostRelevantRun(); run != nil {
+		return runAttempt(f, f.State, recordOf(run))
+	}
+	return attempt{}
+}
+
+// lockAttempt returns the last run that has ended or died, of the job or of its worst partition, or the zero attempt.
+func lockAttempt(f *Facts) attempt {
+	lock := health.Worst(f.State, f.Now).State
+	if f.holderDied() {
+		lock = f.State
+	}
+	if lock.Run != nil && (f.holderDied() || health.LastRunFailed(lock, f.Now)) {
+		return runAttempt(f, lock, lock.Run)
+	}
+	if lock.Prev == nil {
+		return attempt{}
+	}
+
+	last := runAttempt(f, lock, lock.Prev)
+	stillMatters := last.tick.After(f.State.Tick) || last.began.After(f.Tick) || f.Health.Failure != ""
+	last.failed = last.failed && stillMatters
+	return last
+}
+
+// runAttempt adds the other records of a run to r. The run must belong to the given lock.
+func runAttempt(f *Facts, lock control.State, r *control.Record) attempt {
+	logged := r
+	if i := slices.IndexFunc(f.Runs, func(event events.Detail) bool { return IsEventOf(event, r) }); i >= 0 {
+		logged = recordOf(f.Runs[i])
+	}
+
+	outcome := singleton.Outcome(r.Outcome)
+	a := attempt{
+		tick: r.Tick, began: r.Started, lastSeen: cmp.Or(r.Ended, r.Started), stream: cmp.Or(r.LogStream, logged.LogStream),
+		failed: r.Ended.IsZero() || outcome.Err() || outcome == health.Released, recorded: true, ended: !r.Ended.IsZero(),
+	}
+	if outcome.Err() {
+		a.errors = []string{f.errorOf(r), logged.Err, r.Err}
+	}
+	if lock.Run != nil && lock.Run.RequestID == r.RequestID && r != lock.Prev && r.Ended.IsZero() { // r holds the lock
+		a.lastSeen = cmp.Or(lock.Renewed, r.Started)
+		a.failed = f.Dead || health.LastRunFailed(lock, f.Now)
+		a.errors = []string{f.DeadError}
+	}
+
+	for _, letter := range f.Letters {
+		mayBeRetry := letter.Attempts > 1 && letter.At.Sub(a.lastSeen) >= minRetryDelay // retries share a request ID
+		if letter.RequestID == r.RequestID && !letter.At.Before(r.Started) && !mayBeRetry {
+			a.errors = append(a.errors, letter.Error)
+		}
+	}
+	a.errors = slices.DeleteFunc(a.errors, func(text string) bool { return text == "" })
+	return a
+}
+
+// letterAfter returns the newest dead letter if it is from an invocation after a, and otherwise nil.
+func letterAfter(f *Facts, a attempt) *Letter {
+	i := slices.IndexFunc(f.Letters, func(l Letter) bool {
+		if f.asksAboutPresent() {
+			return l.Tick.After(f.State.Tick)
+		}
+		return l.Tick.Equal(f.Tick)
+	})
+	if i < 0 {
+		return nil
+	}
+
+	letter := &f.Letters[i]
+	isNew := letter.Error != "" && letter.At.After(a.lastSeen) && !slices.Contains(a.errors, letter.Error)
+	ofOtherPartition := len(f.State.Partitions) > 0 &&
+		slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().RequestID == letter.RequestID })
+	if !isNew || ofOtherPartition {
+		return nil
+	}
+	return letter
+}
+
+// latestCause returns a sentence, with a leading space, that quotes the error of the latest failure. It returns ""
+// if the diagnosis already has that error. A note is not enough if the main text describes an earlier failure.
+func latestCause(f *Facts, s story, notes []string) string {
+	failure := f.failure
+	if !needsFix(f, s) || len(failure.errors) == 0 {
+		return ""
+	}
+
+	said := s.lead.text
+	if !slices.Contains([]Reason{Failed, OutOfTime, Lost, DeadHolder, Died, DeadLetter}, s.lead.reason) {
+		said += strings.Join(notes, " ")
+	}
+	if slices.ContainsFunc(failure.errors, func(text string) bool { return strings.Contains(said, quote(text)) }) {
+		return ""
+	}
+
+	cause := cut.Middle(quote(failure.errors[0]), maxCause)
+	switch {
+	case !failure.recorded:
+		return " An invocation failed at " + f.words.Time(failure.lastSeen) + ". Lambda reported: " + cause + "."
+	case s.lead.reason == DeadHolder && !failure.ended:
+		return " Lambda reported: " + cause + "."
+	}
+	return " The run that started at " + f.words.Time(failure.began) + " failed: " + cause + "."
+}
+
+// needsFix reports whether there is a failure whose tick no operator has closed or skipped.
+func needsFix(f *Facts, s story) bool {
+	if f.failure == nil {
+		return false
+	}
+	skipped := s.tick.reason == Gap && f.failure.tick.Equal(f.Tick)
+	return !f.failure.recorded || (!skipped && !f.failureClosed())
+}
+
+// quote prepares an error for a diagnosis. It masks secrets, because an older release may have recorded the error.
+func quote(text string) string { return errtext.Plain(errtext.Mask(text)) }

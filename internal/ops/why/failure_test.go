@@ -1,0 +1,209 @@
+package why_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// failures records invocations of the tick under test, oldest first. Each takes one second, and its stream is
+// named after its minute, as in "01:05". As for a stack's job, only the history has the stream.
+type failures struct{ why.Facts }
+
+func newFailures() *failures {
+	f := &failures{facts()}
+	f.Latest = true
+	f.LogCommand = func(stream string, since time.Time) string {
+		if stream == "" {
+			return "tail all since " + since.Format("15:04")
+		}
+		return "tail stream " + stream
+	}
+	return f
+}
+
+func minuteAfterTick(n int) time.Time { return tick2AM.Add(time.Duration(n) * time.Minute) }
+
+// publish records a run only in the history.
+func (f *failures) publish(minute int, id, outcome, message string) events.RunEnded {
+	began := minuteAfterTick(minute)
+	run := events.RunEnded{
+		Header: events.Header{Tick: tick2AM, RequestID: id, At: began.Add(time.Second)},
+		Began:  began, Outcome: outcome, Error: message, LogStream: began.Format("15:04"),
+	}
+	f.Runs = append([]events.Detail{run}, f.Runs...)
+	return run
+}
+
+func (f *failures) fail(minute int, id, message string) {
+	run := f.publish(minute, id, "failed", message)
+	f.State.Prev = &control.Record{Tick: tick2AM, RequestID: id, Started: run.Began, Ended: run.At, Outcome: run.Outcome, Err: message}
+}
+
+// crash records a run that died before it could publish its start.
+func (f *failures) crash(minute int, id string) {
+	began := minuteAfterTick(minute)
+	held(&f.Facts, tick2AM, now.Sub(began))
+	f.State.Run = &control.Record{Tick: tick2AM, RequestID: id, Started: began}
+	f.Remember(f.State.Run)
+}
+
+func (f *failures) deadLetter(minute int, id string, attempts int, message string) {
+	f.Letter = &why.Letter{Tick: tick2AM, RequestID: id, Attempts: attempts, Error: message, At: minuteAfterTick(minute).Add(2 * time.Second)}
+	f.Letters = append([]why.Letter{*f.Letter}, f.Letters...)
+	f.Queues = []why.Queue{{Ticks: len(f.Letters), Newest: tick2AM, PurgeCommand: "purge"}}
+}
+
+func (f *failures) failManualStart(minute int, message string) {
+	f.FailedRequest = &events.ControlChanged{Header: events.Header{Tick: tick2AM, At: minuteAfterTick(minute)}, By: "ana", Error: message}
+}
+
+// In every case, the latest error is "NEW".
+var latestFailureCases = map[string]struct {
+	given  func(*failures)
+	reason why.Reason
+	quote  string // the end of the main text
+	log    string
+}{
+	"retry fails": {
+		given: func(f *failures) {
+			f.fail(0, "a", "OLD")
+			f.fail(1, "a", "NEW")
+		},
+		reason: why.Failed, quote: ": NEW.", log: "tail stream 01:01",
+	},
+	"retry cannot acquire the lock": {
+		given: func(f *failures) {
+			f.fail(0, "a", "OL…")
+			f.WholeError = "OLD error"
+			f.publish(1, "a", "blocked", "NEW")
+		},
+		reason: why.Blocked, quote: ": NEW.", log: "tail stream 01:01",
+	},
+	"crash": {
+		given: func(f *failures) {
+			f.crash(0, "a")
+			f.deadLetter(0, "a", 1, "NEW")
+		},
+		reason: why.DeadHolder, quote: "ago. Lambda reported: NEW.", log: "tail all since 01:00",
+	},
+	"crash of a manual run": {
+		given: func(f *failures) {
+			f.deadLetter(0, "a", 1, "OLD")
+			f.crash(5, "b")
+			f.DeadError = "NEW"
+		},
+		reason: why.DeadHolder, quote: "ago. Lambda reported: NEW.", log: "tail all since 01:05",
+	},
+	"crash with an unknown cause": {
+		given: func(f *failures) {
+			f.deadLetter(0, "a", 1, "OLD")
+			f.crash(5, "b")
+		},
+		reason: why.DeadHolder, quote: "ago.", log: "tail all since 01:05",
+	},
+	"retry of a crash cannot start": {
+		given: func(f *failures) {
+			f.crash(0, "a")
+			f.deadLetter(3, "a", 3, "NEW")
+		},
+		reason: why.DeadHolder, quote: "UTC). Lambda reported: NEW.", log: "tail all since 01:00",
+	},
+	"repair fails": {
+		given: func(f *failures) {
+			f.fail(0, "a", "OLD")
+			f.deadLetter(0, "a", 1, "OLD")
+			f.fail(5, "b", "NEW")
+		},
+		reason: why.DeadLetter, quote: "failed: NEW.", log: "tail stream 01:05",
+	},
+	"repair cannot start": {
+		given: func(f *failures) {
+			f.fail(0, "a", "OLD")
+			f.deadLetter(0, "a", 1, "OLD")
+			f.failManualStart(5, "NEW")
+		},
+		reason: why.DeadLetter, quote: "UTC). Lambda reported: NEW.", log: "tail all since 01:05",
+	},
+	"run of an undelivered tick fails": {
+		given: func(f *failures) {
+			f.Letter = &why.Letter{Tick: tick2AM, Undelivered: true, Error: "no permission"}
+			f.fail(5, "b", "NEW")
+		},
+		reason: why.Undelivered, quote: "failed: NEW.", log: "tail stream 01:05",
+	},
+	"overdue tick's next attempt cannot start": {
+		given: func(f *failures) {
+			f.State.Chain = &control.Chain{Tick: tick2AM}
+			f.fail(2, "a", "denied")
+			f.deadLetter(2, "a", 1, "denied")
+			f.deadLetter(5, "b", 1, "NEW")
+		},
+		reason: why.Overdue, quote: "UTC). Lambda reported: NEW.", log: "tail all since 01:02",
+	},
+}
+
+func TestDiagnosisQuotesLatestFailure(t *testing.T) {
+	for name, c := range latestFailureCases {
+		for _, latest := range []bool{true, false} {
+			f := newFailures()
+			f.Latest = latest
+			c.given(f)
+
+			d := why.Decide(f.Facts)
+			if d.Reason != c.reason {
+				t.Errorf("%s, latest %v: got the reason %s, want %s", name, latest, d.Reason, c.reason)
+			}
+			if !strings.HasSuffix(d.Text, c.quote) || strings.Contains(d.Text, "OLD") {
+				t.Errorf("%s, latest %v: got %q, want the end %q and no older error", name, latest, d.Text, c.quote)
+			}
+		}
+	}
+}
+
+func TestDiagnosisShowsOnlyLatestLogBeforePurge(t *testing.T) {
+	for name, c := range latestFailureCases {
+		for _, latest := range []bool{true, false} {
+			f := newFailures()
+			f.Latest = latest
+			c.given(f)
+
+			var got []string
+			for _, step := range why.Decide(f.Facts).Steps() {
+				if line := step.Command.String(); strings.HasPrefix(line, "tail") || line == "purge" {
+					got = append(got, line)
+				}
+			}
+
+			want := []string{c.log}
+			if f.Queues != nil {
+				want = append(want, "purge")
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("%s, latest %v: got %q, want %q", name, latest, got, want)
+			}
+		}
+	}
+}
+
+func TestCrashCauseIsSafeToPrint(t *testing.T) {
+	half := strings.Repeat("a", 498)
+	for message, want := range map[string]string{
+		"postgres://app:hunter2@db/shop": "postgres://app:***@db/shop",
+		"a\x1b[2Jb":                      `a\x1b[2Jb`,
+		strings.Repeat("a", 5000):        half + "..." + half,
+	} {
+		f := newFailures()
+		f.crash(0, "a")
+		f.DeadError = message
+
+		if got := printed(f.Facts); !strings.Contains(got, "Lambda reported: "+want+".") {
+			t.Errorf("got %q, want the quote %q", got, want)
+		}
+	}
+}
