@@ -10,7 +10,7 @@ import (
 
 // TestMissedTickProperties/1798871077 found this. The rerun has no interval start, so it looks like the first run.
 //
-// limits.md: a forced rerun by direct invocation can hide the ticks that were missed before it
+// limits.md: a forced rerun by direct invocation can hide the ticks that were missed before it.
 func TestKnownDefectDirectRerunHidesFirstFailure(t *testing.T) {
 	t.Parallel()
 	inMonitoring(t, func(f *stepped) {
