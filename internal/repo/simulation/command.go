@@ -140,7 +140,13 @@ func (s *Installation) Client(names ...string) (*operator.Client, []catalog.Job)
 	s.Helper()
 	client, err := operator.OpenStack(s.ctx, connect.Access{Resolved: new(s.Account.Config())}, installation.Name, Operator)
 	s.Must(err)
-	jobs, err := client.Discover(s.ctx, names...)
+
+	var jobs []catalog.Job
+	if s.options.Stack {
+		jobs, err = client.Jobs(names...)
+	} else {
+		jobs, err = client.Discover(s.ctx, names...)
+	}
 	s.Must(err)
 	return client, jobs
 }

@@ -68,7 +68,8 @@ type Function struct {
 	// Response is the JSON response of an adopted handler. The default is null.
 	Response string
 
-	Fails           bool                // the handler returns [ErrDown], at item FailAt if it has items
+	Err             error               // the error of the following faults; the default is [ErrDown]
+	Fails           bool                // the handler returns Err, at item FailAt if it has items
 	FailingAttempts int                 // like Fails, but only for the first attempts of each request
 	IgnoresError    bool                // the loop fails at item FailAt, but the handler returns nil
 	FailAt          int                 // an index within a due time's items

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -14,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// ErrDown is the error of a handler with [Function.Fails].
+// ErrDown is the default error of a handler with [Function.Fails].
 var ErrDown = errors.New("the database is down")
 
 // Due is a time at which a function's trigger was due.
@@ -75,7 +76,7 @@ func (s *Installation) handle(ctx context.Context, c call, run *singleton.Run) e
 	case run != nil && c.behavior.Items > 0:
 		return c.loop(ctx, run)
 	case c.behavior.Fails:
-		return ErrDown
+		return c.failure()
 	}
 	due := c.due()
 	for item := range max(c.behavior.Items, 1) {
@@ -83,6 +84,8 @@ func (s *Installation) handle(ctx context.Context, c call, run *singleton.Run) e
 	}
 	return nil
 }
+
+func (c call) failure() error { return cmp.Or(c.behavior.Err, ErrDown) }
 
 // countAttempt returns the number of handler calls for the context's request, including this one.
 func (f *Function) countAttempt(ctx context.Context) int {
@@ -120,7 +123,7 @@ func (c call) loop(ctx context.Context, run *singleton.Run) error {
 			return slices.DeleteFunc(all, func(e effect) bool { return e.key() <= after }), false, nil
 		},
 	})
-	if c.behavior.IgnoresError && errors.Is(err, ErrDown) {
+	if c.behavior.IgnoresError && errors.Is(err, c.failure()) {
 		return nil
 	}
 	return err
@@ -144,7 +147,7 @@ func (c call) handleItem(ctx context.Context, e effect, idempotencyKey string) e
 		return context.Cause(ctx)
 	}
 	if e.item == b.FailAt && (b.Fails || b.IgnoresError) {
-		return ErrDown
+		return c.failure()
 	}
 	if b.BadItem != nil && b.BadItem(e.item) {
 		return singleton.Skip(errors.New("bad address"))

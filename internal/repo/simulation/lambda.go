@@ -3,7 +3,6 @@ package simulation
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -131,12 +130,12 @@ type Invocation struct {
 
 // Invoke invokes a function or alias once, and waits for the result.
 func (s *Installation) Invoke(target string, payload []byte) Invocation {
-	return s.invoke(target, rand.Text(), payload)
+	return s.invoke(target, newUUID(), payload)
 }
 
 // Send invokes a function or alias asynchronously after a delay, with Lambda's retries.
 func (s *Installation) Send(target string, payload []byte, delay time.Duration) (requestID string) {
-	requestID = rand.Text()
+	requestID = newUUID()
 	v, found := s.version(target)
 	if !found {
 		return requestID
@@ -235,7 +234,7 @@ type lambdaService struct{ s *Installation }
 // Invoke runs a function. As on Lambda, the run continues if the caller disconnects.
 func (l lambdaService) Invoke(_ context.Context, target string, payload []byte) (lambda.Result, error) {
 	wait.For(l.s.ctx, l.s.ColdStart) //nolint:contextcheck // the run outlives its caller
-	result := lambda.Result{RequestID: rand.Text()}
+	result := lambda.Result{RequestID: newUUID()}
 	out := l.s.invoke(target, result.RequestID, payload) //nolint:contextcheck // the run outlives its caller
 	if errors.Is(out.Err, lambda.ErrUnknownFunction) {
 		return result, out.Err
@@ -255,7 +254,7 @@ func (l lambdaService) InvokeAsync(target string, payload []byte, _ int) ([]stri
 		return nil, lambda.ErrUnknownFunction
 	}
 	if l.s.intercepted(target, payload) {
-		return []string{rand.Text()}, nil
+		return []string{newUUID()}, nil
 	}
 	return []string{l.s.Send(target, payload, l.s.latency)}, nil
 }

@@ -37,8 +37,8 @@ func (s *Installation) createTable() {
 	s.Must(err)
 }
 
-func openLocks(client *dynamodb.Client) (*lockkit.LockTable, error) {
-	return lockkit.New(client, installation.Name, lockkit.WithTTL(ttlAttribute, 0))
+func openLocks(client *dynamodb.Client, options ...lockkit.Option) (*lockkit.LockTable, error) {
+	return lockkit.New(client, installation.Name, append(options, lockkit.WithTTL(ttlAttribute, 0))...)
 }
 
 // deleteExpired deletes the items whose TTL has passed, if a sweep is due. It runs before the test or the observer
