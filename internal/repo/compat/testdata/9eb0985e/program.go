@@ -1430,6 +1430,12 @@ var _ = func(v control.Record) {
 	var _ *string = &v.LogStream
 	var _ *string = &v.Function
 }
+var _ = func(v control.Redo) {
+	_ = control.Redo{Tick: v.Tick, At: v.At}
+	_ = v == v
+	var _ *time.Time = &v.Tick
+	var _ *time.Time = &v.At
+}
 var _ = func(v control.Rerun) {
 	_ = control.Rerun{ID: v.ID, Tick: v.Tick, Since: v.Since, Cursor: v.Cursor, Final: v.Final, Done: v.Done, Partition: v.Partition}
 	_ = v == v
@@ -1442,7 +1448,7 @@ var _ = func(v control.Rerun) {
 	var _ *int = &v.Partition
 }
 var _ = func(v control.State) {
-	_ = control.State{Job: v.Job, Table: v.Table, Exists: v.Exists, Owner: v.Owner, Holder: v.Holder, Token: v.Token, Lease: v.Lease, Renewed: v.Renewed, Version: v.Version, Run: v.Run, Prev: v.Prev, Tick: v.Tick, Gap: v.Gap, Pending: v.Pending, Step: v.Step, Cursor: v.Cursor, CursorTick: v.CursorTick, Waiters: v.Waiters, Rests: v.Rests, Paused: v.Paused, Stop: v.Stop, Chain: v.Chain, Partitions: v.Partitions, Rerun: v.Rerun, Skipped: v.Skipped, SkippedTotal: v.SkippedTotal, WaitUntil: v.WaitUntil, Undone: v.Undone, Ignored: v.Ignored, Faults: v.Faults}
+	_ = control.State{Job: v.Job, Table: v.Table, Exists: v.Exists, Owner: v.Owner, Holder: v.Holder, Token: v.Token, Lease: v.Lease, Renewed: v.Renewed, Version: v.Version, Run: v.Run, Prev: v.Prev, Tick: v.Tick, Gap: v.Gap, Pending: v.Pending, Step: v.Step, Cursor: v.Cursor, CursorTick: v.CursorTick, Waiters: v.Waiters, Rests: v.Rests, Paused: v.Paused, Stop: v.Stop, Chain: v.Chain, Partitions: v.Partitions, Rerun: v.Rerun, Redo: v.Redo, Skipped: v.Skipped, SkippedTotal: v.SkippedTotal, WaitUntil: v.WaitUntil, Undone: v.Undone, Ignored: v.Ignored, Faults: v.Faults}
 	var _ *string = &v.Job
 	var _ *string = &v.Table
 	var _ *bool = &v.Exists
@@ -1467,6 +1473,7 @@ var _ = func(v control.State) {
 	var _ **control.Chain = &v.Chain
 	var _ *[]control.Partition = &v.Partitions
 	var _ **control.Rerun = &v.Rerun
+	var _ *[]control.Redo = &v.Redo
 	var _ *[]events.SkippedItem = &v.Skipped
 	var _ *int = &v.SkippedTotal
 	var _ *time.Time = &v.WaitUntil
