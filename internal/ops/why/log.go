@@ -81,6 +81,9 @@ func failedStart(f *Facts, s story, advice Step) (_ time.Time, found bool) {
 	if f.failure != nil && !f.failure.recorded {
 		return f.failure.began, true
 	}
+	if f.failure != nil && (s.says(neverDue) || f.failure.began.After(f.Tick)) { // the failed run's log matters instead
+		return time.Time{}, false
+	}
 
 	newRateOverdue := f.Tick.IsZero() && !f.State.Exists && !f.Health.Overdue.IsZero() // its ticks are unknown
 	if newRateOverdue {
