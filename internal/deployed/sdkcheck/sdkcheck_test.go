@@ -37,16 +37,38 @@ func TestOutdatedGivesOneCommandAndFollowsReplacements(t *testing.T) {
 
 func TestEveryEntryHasVersion(t *testing.T) {
 	for entry := range strings.FieldsSeq(firstWorking) {
-		if service, _, _ := strings.Cut(entry, "="); !isOutdated(service, "v0.1.0") || isOutdated(service, "v1.999.0") {
+		if service, _, _ := strings.Cut(entry, "="); firstWorkingRelease(&debug.Module{Path: servicePrefix + service}) == nil {
 			t.Errorf("invalid entry %q", entry)
 		}
 	}
 }
 
-func TestHasOldConfig(t *testing.T) {
-	for version, want := range map[string]bool{"v1.9.0": true, "v1.20.0": true, "v1.21.0": false, "v1.100.0": false} {
-		if got := HasOldConfig(&debug.BuildInfo{Deps: []*debug.Module{{Path: configModule, Version: version}}}); got != want {
-			t.Errorf("%s: got %v, want %v", version, got, want)
+func TestWarningsDependOnCoreConfigAndService(t *testing.T) {
+	for _, test := range []struct {
+		core, config, dynamodb string
+		ignores, fails         bool
+	}{
+		{"v1.11.2", "v1.11.0", "v1.10.0", true, false},
+		{"v1.22.1", "v1.20.0", "v1.25.0", true, false},
+		{"v1.22.1", "v1.21.0", "v1.24.0", true, false},
+		{"v1.22.1", "v1.21.0", "v1.25.0", false, false},
+		{"v1.23.0", "v1.25.1", "v1.25.0", false, true},
+		{"v1.48.0", "v1.11.0", "v1.68.0", true, false},
+		{"v1.48.0", "v1.33.19", "v1.10.0", false, true},
+		{"v1.48.0", "v1.100.0", "v1.68.0", false, false},
+		{"(devel)", "(devel)", "(devel)", false, false},
+	} {
+		binary := &debug.BuildInfo{Deps: []*debug.Module{
+			{Path: coreModule, Version: test.core},
+			{Path: configModule, Version: test.config},
+			{Path: servicePrefix + "dynamodb", Version: test.dynamodb},
+		}}
+
+		if got := IgnoresEndpoint(binary); (got != "") != test.ignores {
+			t.Errorf("%+v: IgnoresEndpoint returned %q", test, got)
+		}
+		if got := Outdated(binary); (got != "") != test.fails {
+			t.Errorf("%+v: Outdated returned %q", test, got)
 		}
 	}
 }

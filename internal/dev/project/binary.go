@@ -2,6 +2,7 @@ package project
 
 import (
 	"bytes"
+	"cmp"
 	"debug/buildinfo"
 	"runtime"
 	"slices"
@@ -39,9 +40,8 @@ func sdkNotes(f Function) (notes []string) {
 	if err != nil {
 		return nil // not a Go binary
 	}
-	if sdkcheck.HasOldConfig(info) {
-		notes = append(notes, f.Name()+": warning: an AWS SDK from before November 2023 ignores AWS_ENDPOINT_URL, so its clients call AWS, with dummy credentials. To upgrade, run: go get github.com/aws/aws-sdk-go-v2/...")
-	} else if warning := sdkcheck.Outdated(info); warning != "" {
+
+	if warning := cmp.Or(sdkcheck.IgnoresEndpoint(info), sdkcheck.Outdated(info)); warning != "" {
 		notes = append(notes, f.Name()+": warning: "+warning)
 	}
 	if sdkcheck.HasVersion1(info) {
