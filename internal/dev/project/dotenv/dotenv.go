@@ -20,6 +20,10 @@ import (
 // Parse parses text, which must have LF line endings. The lookup function behaves like
 // [os.LookupEnv]. Errors include the line number but never a value, which may be a secret.
 func Parse(text string, lookup func(string) (string, bool)) (map[string]string, error) {
+	if strings.HasPrefix(strings.TrimSpace(text), "{") {
+		return nil, errJSON
+	}
+
 	p := parser{set: map[string]string{}, lookup: lookup}
 	for line := 1; text != ""; {
 		rest, err := p.statement(text)
@@ -31,6 +35,8 @@ func Parse(text string, lookup func(string) (string, bool)) (map[string]string, 
 	}
 	return p.set, nil
 }
+
+var errJSON = errors.New("the file looks like JSON, as used by `sam local invoke --env-vars`: expected one NAME=VALUE per line, such as TABLE_NAME=orders")
 
 type parser struct {
 	set      map[string]string // variables parsed so far

@@ -1,6 +1,7 @@
 package dotenv
 
 import (
+	"errors"
 	"maps"
 	"strings"
 	"testing"
@@ -75,6 +76,17 @@ func TestParseRejectsInvalidInput(t *testing.T) {
 		golden.Error(t, err, text)
 		if err != nil && strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: the error exposes a value: %v", text, err)
+		}
+	}
+}
+
+func TestParseRecognizesSAMVariableFile(t *testing.T) {
+	for _, text := range []string{
+		`{"Parameters": {"TOKEN": "secret=="}}`,
+		"\n  {\n  \"Report\": {\"TOKEN\": \"secret\"},\n}\n",
+	} {
+		if _, err := Parse(text, environment); !errors.Is(err, errJSON) {
+			t.Errorf("%q: got %v, want %v", text, err, errJSON)
 		}
 	}
 }
