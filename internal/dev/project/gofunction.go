@@ -3,6 +3,8 @@ package project
 import (
 	"cmp"
 	"context"
+	"go/parser"
+	"go/token"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,7 +30,8 @@ func mayBeGo(runtime string) bool {
 	return runtime == "" || runtime == "go1.x" || strings.HasPrefix(runtime, "provided")
 }
 
-// goSource returns the directory of the Go package that `sam build` would compile, or "".
+// goSource returns the directory of the Go package that `sam build` would compile, or "". It prefers
+// a main package, but accepts any directory with Go files, so that the compiler can report a broken file.
 func goSource(code *schema.Wrapped, logicalID string) string {
 	if code.Code == "" || !mayBeGo(code.Runtime) {
 		return ""
@@ -37,16 +40,34 @@ func goSource(code *schema.Wrapped, logicalID string) string {
 	if code.Build == "makefile" {
 		candidates = append(recipePaths(readAll(filepath.Join(code.Code, "Makefile")), "build-"+logicalID), ".")
 	}
+
+	var fallback string
 	for _, path := range candidates {
 		path = filepath.Join(code.Code, path)
 		if filepath.Ext(path) == ".go" {
 			path = filepath.Dir(path)
 		}
-		if slices.ContainsFunc(filesIn(path, ""), func(file string) bool { return filepath.Ext(file) == ".go" }) {
+		if isMainPackage(path) {
 			return path
 		}
+		if slices.ContainsFunc(filesIn(path, ""), func(file string) bool { return filepath.Ext(file) == ".go" }) {
+			fallback = cmp.Or(fallback, path)
+		}
 	}
-	return ""
+	return fallback
+}
+
+// isMainPackage reports whether a directory has a file of package main. It ignores build constraints,
+// because the function's build tags are unknown.
+func isMainPackage(dir string) bool {
+	entries, _ := os.ReadDir(dir) // an unreadable directory has no package
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		if filepath.Ext(entry.Name()) != ".go" {
+			return false
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, entry.Name()), nil, parser.PackageClauseOnly)
+		return err == nil && file.Name.Name == "main"
+	})
 }
 
 // recipePaths returns the words in a make target's recipe that may name a package or its files.

@@ -2,6 +2,7 @@ package project
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,7 +51,7 @@ func TestDefaultDotEnv(t *testing.T) {
 	write(t, root, map[string]string{"shared.env": "SHOP_URL=http://127.0.0.1:1\n", ".env": "SHOP_URL=http://mine\nTOKEN=a\nAWS_PROFILE=production\nSENDER=${HOME:-x}\n"})
 	o := Options{DotEnv: ".env", EnvFiles: []string{"shared.env"}, Env: []string{"SENDER=flag"}}
 	in, err := o.readInput(newFileCache())
-	if err != nil || in.env["SHOP_URL"] != "http://127.0.0.1:1" || in.env["TOKEN"] != "a" || in.env["SENDER"] != "flag" || len(in.env) != 3 || in.dotEnvNote(".env") != "Loaded 1 variable from .env." {
+	if err != nil || in.env["SHOP_URL"] != "http://127.0.0.1:1" || in.env["TOKEN"] != "a" || in.env["SENDER"] != "flag" || len(in.env) != 3 || in.dotEnvNote(".env", []Function{{Env: in.env}}) != "Loaded 1 variable from .env." {
 		t.Errorf("%+v, %v", in, err)
 	}
 	write(t, root, map[string]string{".env": "TOKEN=a\nBIG=" + strings.Repeat("x", 4096)})
@@ -62,7 +63,7 @@ func TestDefaultDotEnv(t *testing.T) {
 		t.Errorf("environment with an oversized .env = %v", env)
 	}
 	write(t, root, map[string]string{".env": "nonsense"})
-	if in, err := o.readInput(newFileCache()); err != nil || in.dotEnvNote(".env") != "" || len(in.notes) != 1 || !strings.Contains(in.notes[0], ".env: line 1:") {
+	if in, err := o.readInput(newFileCache()); err != nil || in.dotEnvNote(".env", []Function{{Env: in.env}}) != "" || len(in.notes) != 1 || !strings.Contains(in.notes[0], ".env: line 1:") {
 		t.Errorf("%+v, %v", in, err)
 	}
 	if err := errors.Join(os.Remove(".env"), os.Mkdir(".env", 0o700)); err != nil {
@@ -71,6 +72,37 @@ func TestDefaultDotEnv(t *testing.T) {
 	if in, err := o.readInput(newFileCache()); err != nil || in.notes != nil {
 		t.Errorf(".env is a directory: %+v, %v", in, err)
 	}
+}
+
+func TestLargeDotEnvNamesDroppedVariables(t *testing.T) {
+	dotEnv := "TOKEN=secret\nLIMIT=5\nSMALL=secret\nBIG=" + strings.Repeat("x", maxEnv)
+	root := module(t, map[string]string{
+		".env":           dotEnv,
+		"report/main.go": mainSource("", jobJSON("report", variable("TOKEN", "text", "the token"))),
+		"template.yaml": `
+Resources:
+  Report:
+    Type: AWS::Lambda::Function
+    Properties: {Description: singleton job report, Environment: {Variables: {LIMIT: 10}}}
+`,
+	})
+
+	p, err := load(t, Options{DotEnv: ".env", Schemas: []string{"template.yaml"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := p.Functions[0].Env, map[string]string{"TOKEN": "secret", "LIMIT": "5"}; !maps.Equal(got, want) {
+		t.Errorf("got the variables %v, want %v", got, want)
+	}
+	golden.Text(t, p.DotEnvNote, "summary")
+	golden.Text(t, strings.Join(p.Notes, "\n"), "notes")
+
+	write(t, root, map[string]string{".env": dotEnv + "\nADDED=secret"})
+	change, err := p.Rebuild(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	golden.Text(t, strings.Join(change.Notes, "\n"), "notes after an edit")
 }
 
 func TestParseVariable(t *testing.T) {

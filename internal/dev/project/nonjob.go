@@ -2,6 +2,7 @@ package project
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -28,6 +29,7 @@ func (l *loader) asNonJob(p program, binary []byte) (program, error) {
 
 	name := filepath.Base(p.dir)
 	settings, notes := l.input.functionSettings(p.dir)
+	l.input.omitConflictingTables()
 	l.input.addJob(name, settings)
 	l.input.notes = slices.Concat(l.input.notes, notes, l.input.missingNotes(l.Options, name))
 
@@ -44,37 +46,96 @@ func linksLambdaStart(binary []byte) bool {
 	return bytes.Contains(binary, symbolPrefix)
 }
 
-// functionSettings returns the settings of the template's function that is built from a directory, or
-// else is named like it. If the template has no such function, or several, it returns a note instead.
-func (in *input) functionSettings(path string) (settings schema.JobSettings, notes []string) {
-	functions := in.schema.Functions
-	if len(functions) == 0 {
+// functionSettings returns the settings of the template's function that runs the package in a
+// directory. Unless exactly one function is built from that directory, a note explains the result.
+func (in *input) functionSettings(dir string) (settings schema.JobSettings, notes []string) {
+	if len(in.schema.Functions) == 0 {
 		return settings, nil
 	}
 
-	ids := slices.Sorted(maps.Keys(functions))
-	built := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !sameFile(goSource(functions[id].Code, id), path) })
+	built, unlocated := functionsFor(dir, in.schema.Functions)
 	if len(built) == 1 {
-		return functions[built[0]].JobSettings, nil
+		return built[0].JobSettings, nil
 	}
 
-	dir := filepath.Base(path)
-	var matches []string
-	for _, id := range ids {
-		if slices.ContainsFunc(functions[id].Names, func(name string) bool { return nameStem(name) == nameStem(dir) }) {
-			matches = append(matches, id)
+	name := filepath.Base(dir)
+	candidates := built
+	if len(built) == 0 {
+		candidates = unlocated
+	}
+	named := functionsNamed(name, candidates)
+
+	var note string
+	switch {
+	case len(named) == 1: // another directory can have the same name, so the user must see this choice
+		settings = named[0].JobSettings
+		note = "using the settings of the function " + named[0].ID + ", because it is named like this directory"
+	case len(built) > 1:
+		note = unmatchedNote("several functions of the template are built from this directory", built)
+	case len(named) > 1:
+		note = unmatchedNote("several functions of the template are named like this directory", named)
+	case len(functionsNamed(name, in.schema.Functions)) > 0:
+		note = unmatchedNote("the function that is named like this directory runs other code", in.schema.Functions)
+	default:
+		note = unmatchedNote("no function of the template is named like this directory or has it as its CodeUri", in.schema.Functions)
+	}
+	return settings, []string{name + ": " + note}
+}
+
+// functionsFor returns the functions that are built from a directory, and the possible Go functions
+// whose package the template does not give. All remaining functions run other code.
+func functionsFor(dir string, all []schema.Function) (built, unlocated []schema.Function) {
+	for _, f := range all {
+		source := goSource(f.Code, f.ID)
+		switch {
+		case sameFile(source, dir):
+			built = append(built, f)
+		case mayBeGo(f.Code.Runtime) && (!isMainPackage(source) || mayBuildSubpackage(f.Code, source, dir)):
+			// Templates for several stages define the same function. The last template takes precedence.
+			unlocated = slices.DeleteFunc(unlocated, func(earlier schema.Function) bool { return earlier.ID == f.ID })
+			unlocated = append(unlocated, f)
 		}
 	}
-	if len(matches) == 1 {
-		return functions[matches[0]].JobSettings, nil
-	}
+	return built, unlocated
+}
 
-	cause := "no function of the template is named like this directory"
-	if len(matches) > 1 {
-		cause = "several functions of the template are named like this directory"
-		ids = matches
+// mayBuildSubpackage reports whether a Makefile may build the package in dir, although [goSource] found
+// only the Makefile's own directory. A recipe can name its package with a variable.
+func mayBuildSubpackage(code *schema.Wrapped, source, dir string) bool {
+	relative, err := filepath.Rel(code.Code, dir)
+	isBelow := err == nil && filepath.IsLocal(relative)
+	return code.Build == "makefile" && sameFile(source, code.Code) && isBelow
+}
+
+// functionsNamed returns the functions with a similar name; see [nameStem].
+func functionsNamed(name string, all []schema.Function) (named []schema.Function) {
+	for _, f := range all {
+		if slices.ContainsFunc(f.Names, func(other string) bool { return nameStem(other) == nameStem(name) }) {
+			named = append(named, f)
+		}
 	}
-	note := fmt.Sprintf("%s: %s (found: %s), so only shared table variables apply; use --env NAME=VALUE and --timeout for the other settings",
-		dir, cause, textfile.Shorten(strings.Join(ids, ", ")))
-	return settings, []string{note}
+	return named
+}
+
+func unmatchedNote(cause string, found []schema.Function) string {
+	var ids []string
+	for _, f := range found {
+		ids = append(ids, f.ID)
+	}
+	return fmt.Sprintf("%s (found: %s), so only shared table variables apply; use --env NAME=VALUE and --timeout for the other settings",
+		cause, textfile.Shorten(strings.Join(ids, ", ")))
+}
+
+// omitConflictingTables stops sharing each table variable that some function sets to another value.
+// Package schema applies that rule only within one template.
+func (in *input) omitConflictingTables() {
+	for _, f := range in.schema.Functions {
+		maps.DeleteFunc(in.schema.Variables, func(variable, shared string) bool {
+			if own := cmp.Or(f.Tables[variable], f.Settings[variable], f.Withheld[variable]); own != "" {
+				return own != shared
+			}
+			_, unresolved := f.Others[variable]
+			return unresolved
+		})
+	}
 }

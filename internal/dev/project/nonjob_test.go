@@ -205,8 +205,8 @@ Resources:
 	if f.Spec.Schedule != "" || f.FromTemplate {
 		t.Errorf("got %+v, want a function without a job's settings", f)
 	}
-	if len(notes) > 0 {
-		t.Errorf("got the notes %q, want none", notes)
+	if len(notes) != 1 {
+		t.Errorf("got the notes %q, want only the note about the matched function", notes)
 	}
 }
 
@@ -236,19 +236,69 @@ func describeNonJob(t *testing.T, dir string, o Options) (Function, []string) {
 	return complete[0].function, in.notes
 }
 
-func TestNonJobPrefersCodeURIToName(t *testing.T) {
-	dir := t.TempDir()
-	write(t, dir, map[string]string{"users/create/main.go": "", "orders/create/main.go": "", "cmd/api/main.go": "", "template.yaml": `
-Resources:
-  Create: {Type: AWS::Serverless::Function, Properties: {CodeUri: users/create, Timeout: 1}}
-  CreateOrder: {Type: AWS::Serverless::Function, Properties: {CodeUri: orders/create, Timeout: 2}}
-  Service: {Type: AWS::Serverless::Function, Properties: {CodeUri: cmd/api/, Timeout: 4}}
-`})
+// functionWithTable returns the resources of a SAM function whose variable TABLE names its own table.
+func functionWithTable(id, table, properties string) string {
+	return fmt.Sprintf(`
+  %[2]s: {Type: AWS::Serverless::SimpleTable}
+  %[1]s:
+    Type: AWS::Serverless::Function
+    Properties: {Environment: {Variables: {TABLE: !Ref %[2]s}}, %[3]s}
+`, id, table, properties)
+}
 
-	for code, want := range map[string]time.Duration{"users/create": time.Second, "orders/create": 2 * time.Second, "cmd/api": 4 * time.Second} {
-		f, notes := describeNonJob(t, filepath.Join(dir, code), Options{Schemas: []string{filepath.Join(dir, "template.yaml")}})
-		if f.Spec.Timeout != want || len(notes) > 0 {
-			t.Errorf("%s: got the timeout %s and the notes %q, want %s and none", code, f.Spec.Timeout, notes, want)
-		}
+func TestNonJobGetsOnlyItsOwnTable(t *testing.T) {
+	const makefile = "    Metadata: {BuildMethod: makefile}\n"
+	users := functionWithTable("Create", "Users", "CodeUri: users/create")
+	orders := func(id, properties string) string { return functionWithTable(id, "Orders", properties) }
+	archive := functionWithTable("Archive", "History", "CodeUri: orders/create")
+	mail := functionWithTable("Mail", "Letters", "CodeUri: mail.zip")
+	place := orders("Place", "CodeUri: ./orders/create/")
+
+	for label, test := range map[string]struct {
+		templates []string
+		table     string // of the package orders/create
+		notes     bool
+	}{
+		"CodeUri":                      {[]string{users + place}, "Orders", false},
+		"Handler below a library":      {[]string{users + orders("Place", "Runtime: go1.x, Handler: orders/create")}, "Orders", false},
+		"recipe":                       {[]string{users + orders("Place", "CodeUri: .") + makefile}, "Orders", false},
+		"same ID in two templates":     {[]string{orders("Create", "CodeUri: orders/create"), users}, "Orders", false},
+		"same template twice":          {[]string{users + place, users + place}, "Orders", false},
+		"name, unknown recipe":         {[]string{mail + orders("Create", "CodeUri: .") + makefile}, "Orders", true},
+		"name, Makefile beside a tool": {[]string{mail + orders("Create", "CodeUri: orders") + makefile}, "Orders", true},
+		"name of another Makefile":     {[]string{mail + users + makefile}, "", true},
+		"name, shared package":         {[]string{archive + orders("Create", "CodeUri: orders/create")}, "Orders", true},
+		"name, two stages":             {[]string{orders("Create", "CodeUri: dev"), mail + orders("Create", "CodeUri: prod")}, "Orders", true},
+		"shared package":               {[]string{users + place + archive}, "", true},
+		"name of another package":      {[]string{users + mail}, "", true},
+		"name of Python code":          {[]string{mail + functionWithTable("Create", "Users", "Runtime: python3.13")}, "", true},
+		"templates disagree":           {[]string{mail, users}, "", true},
+		"table from a parameter":       {[]string{strings.Replace(place, "!Ref Orders", "!Ref Name", 1), users}, "", true},
+	} {
+		t.Run(label, func(t *testing.T) {
+			root := t.TempDir()
+			files := map[string]string{
+				"orders/tools.go":       "package main",
+				"shop.go":               "package shop",
+				"users/create/main.go":  "package main",
+				"orders/create/main.go": "package main",
+				"Makefile":              "build-Place:\n\tgo vet ./ && go build ./orders/create\n",
+			}
+			var o Options
+			for i, resources := range test.templates {
+				name := fmt.Sprint(i, ".yaml")
+				files[name] = "Resources:" + resources
+				o.Schemas = append(o.Schemas, filepath.Join(root, name))
+			}
+			write(t, root, files)
+
+			f, notes := describeNonJob(t, filepath.Join(root, "orders/create"), o)
+			if got := f.Env["TABLE"]; got != test.table {
+				t.Errorf("got the table %q, want %q", got, test.table)
+			}
+			if (len(notes) > 0) != test.notes {
+				t.Errorf("got the notes %q, want notes: %t", notes, test.notes)
+			}
+		})
 	}
 }

@@ -175,6 +175,7 @@ type program struct {
 	skipped     bool              // the note was set by skip
 	needsSetup  bool              // the note is a [setupError]
 	function    Function          // set by assignVariables
+	dropped     []string          // variables from Options.DotEnv that assignVariables omitted
 	deployment  *deployment       // set if the job's settings are not only compiled into a Go binary
 }
 
@@ -271,7 +272,7 @@ func (p *Project) setProblems(problems []string, programs []program) {
 
 // newProject installs the programs, and returns a project with their functions and the user's input.
 func (l *loader) newProject(programs []program) (*Project, error) {
-	p := &Project{Tables: l.input.schema.Tables, Items: l.input.items, Notes: l.input.notes, DotEnvNote: l.input.dotEnvNote(l.DotEnv), lock: l.lock}
+	p := &Project{Tables: l.input.schema.Tables, Items: l.input.items, Notes: l.input.notes, lock: l.lock}
 	if l.dir != "" {
 		p.Logs = filepath.Join(l.dir, "logs")
 	}
@@ -284,6 +285,8 @@ func (l *loader) newProject(programs []program) (*Project, error) {
 		l.current[program.name] = program
 		p.Functions = append(p.Functions, program.function)
 	}
+
+	p.DotEnvNote = l.input.dotEnvNote(l.DotEnv, p.Functions)
 	return p, nil
 }
 

@@ -58,9 +58,8 @@ func (in *input) addSchema(text []byte, file string, parameters map[string]strin
 		}
 		s.Jobs[name] = j
 	}
-	for id, f := range s.Functions {
-		selectVariables(&f.JobSettings, templateEnv)
-		s.Functions[id] = f
+	for i := range s.Functions {
+		selectVariables(&s.Functions[i].JobSettings, templateEnv)
 	}
 	return in.schema.Merge(s)
 }
@@ -93,7 +92,7 @@ func useBuildOutput(w *schema.Wrapped, job, template string, parameters map[stri
 	}
 }
 
-// parseSchema parses a file and makes the paths of its jobs absolute.
+// parseSchema parses a file and makes the paths of its functions absolute.
 func parseSchema(text []byte, file string, parameters map[string]string) (schema.Schema, error) {
 	s, err := schema.ReadWith(text, parameters)
 	if err != nil {
@@ -224,8 +223,10 @@ func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 func (l *loader) functionNotes() (notes []string) {
 	usesSpec := l.input.commandUsesSpec
 	for _, name := range slices.Sorted(maps.Keys(l.current)) {
-		f := l.current[name].function
-		if d := l.current[name].deployment; d != nil {
+		p := l.current[name]
+		f := p.function
+		notes = appendNew(notes, p.droppedNotes(l.DotEnv))
+		if d := p.deployment; d != nil {
 			notes = appendNew(notes, d.notes)
 			usesSpec = usesSpec || d.alone
 		}

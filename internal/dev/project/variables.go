@@ -30,6 +30,8 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 			oversized = append(oversized, fmt.Errorf("%s: %w", p.name, err))
 			continue
 		}
+
+		p.dropped = l.input.droppedFrom(env)
 		p.function = Function{Spec: p.description.Job, About: p.about, Bootstrap: cmp.Or(p.installed, p.built), Env: env, Runtime: p.runtime, NonJob: p.nonJob}
 		switch d := p.deployment; {
 		case d != nil && d.adopted != nil:
@@ -99,7 +101,11 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 	}
 
 	if sizeOf(env) > maxEnv { // a project-wide .env file can exceed the limit
-		maps.DeleteFunc(env, func(name, _ string) bool { return in.fromDotEnv[name] && !wanted[name] })
+		maps.DeleteFunc(env, func(name, _ string) bool {
+			_, isSetting := j.Settings[name]
+			used := wanted[name] || isSetting || j.Tables[name] != "" || in.schema.Variables[name] != ""
+			return in.fromDotEnv[name] && !used
+		})
 	}
 	return env, complete
 }
@@ -107,6 +113,31 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 // maxEnv is the size in bytes above which a job gets only the variables from .env that it is
 // known to use.
 const maxEnv = 3 << 10
+
+// droppedFrom returns the variables of .env that a job's environment lacks; see [maxEnv].
+func (in *input) droppedFrom(env map[string]string) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(in.fromDotEnv)) {
+		if _, passed := env[name]; !passed {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// droppedNotes warns about the variables of an environment file that a program does not get.
+func (p *program) droppedNotes(file string) []string {
+	const maxNames = 100
+	if len(p.dropped) == 0 {
+		return nil
+	}
+
+	names := strings.Join(p.dropped[:min(len(p.dropped), maxNames)], ", ")
+	if more := len(p.dropped) - maxNames; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return []string{fmt.Sprintf("%s: warning: its variables exceed %d KB, so these variables from %s are dropped: %s; pass the required variables with --env or --env-file",
+		p.function.Name(), maxEnv>>10, file, names)}
+}
 
 func sizeOf(env map[string]string) (size int) {
 	for name, value := range env {

@@ -1,22 +1,27 @@
 package schema
 
-import "cmp"
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
 
 // Function holds the settings that any function of a template has, even if it is not a job.
 type Function struct {
 	JobSettings
+	ID string // logical ID
 	// Names has the logical ID without the CDK's hash, and the FunctionName if that is a literal.
 	Names []string
-	Code  *Wrapped // never nil
+	Code  *Wrapped // unlike JobSettings.Wrapped, set for every function
 }
 
 // LockTable is a placeholder in the Tables of a [Function]. It replaces the name of the jobs' lock
 // table, because the playground creates and names that table.
 const LockTable = "${SOLOTICK_LOCK_TABLE}"
 
-// functions returns the settings of the functions by logical ID. The lockTables argument has the
-// logical IDs of the jobs' lock tables.
-func (t template) functions(all map[string]function, lockTables map[string]bool, tableName func(any) string) map[string]Function {
+// functions returns the settings of the functions, sorted by logical ID. The lockTables argument has
+// the logical IDs of the jobs' lock tables.
+func (t template) functions(all map[string]function, lockTables map[string]bool, tableName func(any) string) []Function {
 	t.budget = &budget{} // most commands ignore the result, so it must not make the template exceed a limit
 
 	tableOrLocks := func(value any) string {
@@ -26,8 +31,9 @@ func (t template) functions(all map[string]function, lockTables map[string]bool,
 		return tableName(value)
 	}
 
-	byID := map[string]Function{}
-	for id, f := range all {
+	var functions []Function
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		f := all[id]
 		settings, _ := t.job(id, f) // t.jobs has reported any error
 		settings.Timeout = cmp.Or(settings.Timeout, unsetTimeout)
 		t.classifyVariables(&settings, f, tableOrLocks)
@@ -36,9 +42,8 @@ func (t template) functions(all map[string]function, lockTables map[string]bool,
 		if name := literal[string](f.FunctionName); name != "" {
 			names = append(names, name)
 		}
-		var located JobSettings
-		t.wrap(&located, id, f)
-		byID[id] = Function{JobSettings: settings, Names: names, Code: located.Wrapped}
+
+		functions = append(functions, Function{JobSettings: settings, ID: id, Names: names, Code: t.code(id, f)})
 	}
-	return byID
+	return functions
 }

@@ -9,23 +9,31 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// omitUnsupportedIndexes removes the global indexes that the emulator cannot create, and returns a warning
+// omitUnsupportedIndexes removes the indexes that the emulator cannot create, and returns a warning
 // for each. Jobs that do not read those indexes can then run.
 func omitUnsupportedIndexes(t *dynamodb.CreateTableInput) (notes []string) {
+	warn := func(index *string, feature string) {
+		notes = append(notes, fmt.Sprintf("index %q of table %q is omitted, because the DynamoDB emulator does not support %s; reading that index will fail",
+			aws.ToString(index), *t.TableName, feature))
+	}
+
 	var kept []types.GlobalSecondaryIndex
 	for _, index := range t.GlobalSecondaryIndexes {
 		if !isMultiAttribute(index.KeySchema) {
 			kept = append(kept, index)
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("index %q of table %q is omitted, because the DynamoDB emulator does not support multi-attribute keys; reading that index will fail",
-			aws.ToString(index.IndexName), *t.TableName))
+		warn(index.IndexName, "multi-attribute keys")
+	}
+	for _, index := range t.VectorIndexes {
+		warn(index.IndexName, "vector indexes")
 	}
 	if notes == nil {
 		return nil
 	}
 
 	t.GlobalSecondaryIndexes = kept
+	t.VectorIndexes = nil
 	omitUnusedAttributes(t)
 	return notes
 }

@@ -50,7 +50,24 @@ func TestReadOmitsVectorIndex(t *testing.T) {
 	const documents = `{"TableName":"documents","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
 		"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"},{"AttributeName":"tenant","AttributeType":"S"}],
 		"VectorIndexes":[{"IndexName":"similar","SearchSchema":[{"AttributeName":"tenant","SearchSchemaElementType":"HASH"}]}]}`
-	if _, err := Read([]byte(documents)); err != nil {
-		t.Error(err)
+
+	for name, text := range map[string]string{
+		"create-table":   documents,
+		"describe-table": `{"Table":` + documents + `}`,
+		"template":       `{"Resources":{"Documents":{"Type":"AWS::DynamoDB::GlobalTable","Properties":` + documents + `}}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := Read([]byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if indexes := s.Tables[0].VectorIndexes; indexes != nil {
+				t.Errorf("got %d vector indexes, want none", len(indexes))
+			}
+			if !strings.Contains(fmt.Sprint(s.Notes), `"similar"`) {
+				t.Errorf("the notes %q do not name the index", s.Notes)
+			}
+		})
 	}
 }

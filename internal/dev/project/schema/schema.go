@@ -21,8 +21,9 @@ import (
 type Schema struct {
 	Tables []dynamodb.CreateTableInput
 	Jobs   map[string]JobSettings // template jobs, by name
-	// Functions holds every function of the templates by logical ID, even if it is not a job.
-	Functions map[string]Function
+	// Functions holds every function of the templates, even if it is not a job. Functions of
+	// different templates can have the same logical ID.
+	Functions []Function
 	// Variables maps environment variable names to table names. It omits a variable that refers
 	// to different tables in different functions.
 	Variables map[string]string
@@ -179,11 +180,9 @@ func (s *Schema) Add(other Schema) error {
 		}
 		s.Jobs[name] = j
 	}
-	for id, f := range other.Functions {
-		if s.Functions == nil {
-			s.Functions = map[string]Function{}
-		}
-		s.Functions[id] = f
+	for _, f := range other.Functions {
+		s.Functions = slices.DeleteFunc(s.Functions, func(old Function) bool { return old.ID == f.ID && old.Code.Code == f.Code.Code })
+		s.Functions = append(s.Functions, f)
 	}
 	return nil
 }
@@ -212,7 +211,7 @@ type table struct {
 	KeySchema              []types.KeySchemaElement
 	GlobalSecondaryIndexes []types.LocalSecondaryIndex // decoded as local indexes, so that throughput settings are ignored
 	LocalSecondaryIndexes  []types.LocalSecondaryIndex
-	VectorIndexes          any
+	VectorIndexes          any                         // only the names are read, so any expression is accepted
 	PrimaryKey             struct{ Name, Type string } // a SimpleTable's key definition
 }
 
@@ -224,8 +223,9 @@ func (t table) input(name string) dynamodb.CreateTableInput {
 	for _, x := range t.GlobalSecondaryIndexes {
 		in.GlobalSecondaryIndexes = append(in.GlobalSecondaryIndexes, types.GlobalSecondaryIndex{IndexName: x.IndexName, KeySchema: x.KeySchema, Projection: x.Projection})
 	}
-	if t.VectorIndexes != nil { // the emulator has no SearchVectors
-		omitUnusedAttributes(&in)
+	for _, index := range literal[[]any](t.VectorIndexes) {
+		indexName := literal[string](literal[map[string]any](index)["IndexName"])
+		in.VectorIndexes = append(in.VectorIndexes, types.VectorIndex{IndexName: &indexName})
 	}
 	return in
 }

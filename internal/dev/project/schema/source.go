@@ -121,46 +121,73 @@ func (t template) job(id string, f function) (j JobSettings, err error) {
 			j.Notes = append(j.Notes, "warning: this function cannot start on AWS: "+trigger.ErrNoContinuations.Error())
 		}
 	}
+
 	seconds, timeoutErr := t.number("Timeout", f.Timeout)
 	if limit := int(job.LongestTimeout / time.Second); seconds < 0 || seconds > limit { // the conversion could overflow
 		timeoutErr = fmt.Errorf("invalid Timeout %d: must be between 1 and %d seconds", seconds, limit)
 		seconds = 0
 	}
-	memory, memoryErr := t.number("MemorySize", f.MemorySize)
 	j.Timeout = time.Duration(seconds) * time.Second
-	j.MemoryMB = memory
-	if f.CapacityProviderConfig != nil { // Managed Instances allow more, and local runs enforce no limit
-		j.MemoryMB = min(memory, job.MaxMemoryMB)
-	}
 	if f.Timeout == nil && f.source() != "" {
 		j.Timeout = unsetTimeout
 	}
+
+	memoryErr := t.readMemory(&j, f)
 	return j, errors.Join(timeoutErr, memoryErr)
 }
 
-// wrap stores a non-Go function's runtime, handler, code and layers in j.Wrapped. It adds a
-// note to j.Notes for each property that cannot be applied locally.
-func (t template) wrap(j *JobSettings, id string, f function) {
+// readMemory sets j.MemoryMB. It lowers a size that only Lambda Managed Instances allow, which is
+// harmless because local runs enforce no memory limit.
+func (t template) readMemory(j *JobSettings, f function) error {
+	const apiLimit = 32768
+
+	size, err := t.number("MemorySize", f.MemorySize)
+	if err != nil {
+		return err
+	}
+	if size > apiLimit {
+		return fmt.Errorf("invalid MemorySize %d: must be between %d and %d MB", size, job.MinMemoryMB, apiLimit)
+	}
+
+	j.MemoryMB = min(size, job.MaxMemoryMB)
+	if size > job.MaxMemoryMB && f.CapacityProviderConfig == nil {
+		j.Notes = append(j.Notes, fmt.Sprintf("warning: on AWS, MemorySize %d needs Lambda Managed Instances; other functions can have %d MB", size, job.MaxMemoryMB))
+	}
+	return nil
+}
+
+// code returns a function's runtime, handler and code, without its layers.
+func (t template) code(id string, f function) *Wrapped {
 	inline := f.InlineCode
 	if inline == nil {
 		inline = literal[map[string]any](f.Code)["ZipFile"]
 	}
 	r := t.Resources[id]
 	w := &Wrapped{Code: cmp.Or(f.source(), asset(r, f.Code)), Build: literal[string](r.Metadata["BuildMethod"])}
+
 	var errs [4]error
 	w.Runtime, errs[0] = t.property("Runtime", f.Runtime)
 	w.Handler, errs[1] = t.property("Handler", f.Handler)
 	w.Inline, errs[2] = t.property("inline code", inline)
 	w.Fence, errs[3] = t.property("SOLOTICK_FENCE", f.Environment.Variables["SOLOTICK_FENCE"])
-	j.Wrapped = w
 	w.Err = errors.Join(errs[:]...)
+	return w
+}
+
+// wrap stores a non-Go function's runtime, handler, code and layers in j.Wrapped. It adds a
+// note to j.Notes for each property that cannot be applied locally.
+func (t template) wrap(j *JobSettings, id string, f function) {
+	w := t.code(id, f)
+	j.Wrapped = w
+
 	if _, err := t.property("Timeout", f.Timeout); err != nil {
 		j.Notes = append(j.Notes, fmt.Sprintf("the local timeout defaults to %s: %v", describe.FormatDuration(job.DefaultTimeout), err))
 	}
 	if name, _ := intrinsic(f.Environment.Variables); name != "" || f.Environment.If != nil {
 		j.Notes = append(j.Notes, "cannot resolve the function's Environment property: set its variables with --env NAME=VALUE")
 	}
-	for _, reference := range t.list(r, "Layers") {
+
+	for _, reference := range t.list(t.Resources[id], "Layers") {
 		layer := t.Resources[resourceID(reference)]
 		content := first(t.properties(layer.Properties), "ContentUri", "Content")
 		if dir := cmp.Or(localPath(content), asset(layer, content)); dir != "" {
