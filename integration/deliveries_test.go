@@ -79,26 +79,20 @@ func TestThawedRunCannotCommit(t *testing.T) {
 	s := newService(t, "commits after cancellation",
 		func(s *service, environment string) { s.freeze(environment); close(frozen) },
 		func(f *local.Function) { f.IgnoreTimeout = true })
-	ended := make(chan local.Result, 1)
-	go func() {
-		result, err := s.Invoke(t.Context(), testJob.Name, s.tick)
-		if err != nil {
-			t.Error(err)
-		}
-		ended <- result
-	}()
-	<-frozen
-	second, err := s.Invoke(t.Context(), testJob.Name, s.tick)
+	awaitFirst := s.startRun(frozen)
+
+	second, err := s.invoke(s.tick)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if res := s.mustComplete(second); res.Takeover == nil {
 		t.Errorf("got %+v, want a takeover", res)
 	}
+
 	if err := s.Thaw(firstEnvironment); err != nil {
 		t.Fatal(err)
 	}
-	first := <-ended
+	first := awaitFirst()
 	s.waitIdle()
 	if outcome := s.outcome(first.RequestID); outcome != "lost" || first.FunctionError == "" {
 		t.Errorf("thawed run: %s: %s; outcome %q", first.FunctionError, first.ErrorMessage, outcome)
@@ -110,14 +104,10 @@ func TestEnvironmentIsReusedAfterSkippedRun(t *testing.T) {
 	t.Parallel()
 	working := make(chan struct{})
 	s := newService(t, "waits for cancellation", func(*service, string) { close(working) })
-	long := make(chan error, 1)
-	go func() {
-		_, err := s.Invoke(t.Context(), testJob.Name, s.tick)
-		long <- err
-	}()
-	<-working
+	awaitFirst := s.startRun(working)
+
 	s.due(time.Now())
-	skipped, err := s.Invoke(t.Context(), testJob.Name, s.tick)
+	skipped, err := s.invoke(s.tick)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,9 +115,8 @@ func TestEnvironmentIsReusedAfterSkippedRun(t *testing.T) {
 	if err := json.Unmarshal(skipped.Payload, &res); err != nil || res.Outcome != singleton.Skipped || skipped.Environment == firstEnvironment {
 		t.Fatalf("%v, in %s: %+v, want skipped in a separate environment", err, skipped.Environment, res)
 	}
-	if err := <-long; err != nil { // the run hits its deadline and releases the lock
-		t.Fatal(err)
-	}
+
+	awaitFirst() // the run hits its deadline and releases the lock
 	s.kill(firstEnvironment)
 	s.waitIdle()
 	s.due(time.Now())

@@ -209,10 +209,49 @@ func (s *service) freeze(environment string) {
 	}
 }
 
+// invoke limits the wait for a result, because some tests turn off the function's timeout.
+func (s *service) invoke(tick []byte) (local.Result, error) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), 2*waitLimit) // a frozen run also waits for its successor
+	defer cancel()
+	return s.Invoke(ctx, testJob.Name, tick)
+}
+
+// startRun delivers the tick in the background, and returns after started is closed. It fails the test
+// if the run ends first. The returned function waits for the run's result.
+func (s *service) startRun(started <-chan struct{}) (await func() local.Result) {
+	s.t.Helper()
+	var result local.Result
+	var err error
+	tick := s.tick
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		result, err = s.invoke(tick)
+	}()
+	s.t.Cleanup(func() { <-ended })
+
+	await = func() local.Result {
+		s.t.Helper()
+		<-ended
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		return result
+	}
+
+	select {
+	case <-started:
+	case <-ended:
+		early := await()
+		s.t.Fatalf("the run ended before the test saw its handler start: %s\n%s", early.Payload, early.Log)
+	}
+	return await
+}
+
 // deliver invokes the function with the tick and waits for the result.
 func (s *service) deliver() local.Result {
 	s.t.Helper()
-	result, err := s.Invoke(s.t.Context(), testJob.Name, s.tick)
+	result, err := s.invoke(s.tick)
 	if err != nil {
 		s.t.Fatal(err)
 	}

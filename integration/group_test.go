@@ -164,9 +164,29 @@ func (c *group) await(what string, is func(history.Record) bool) history.Record 
 		if i := slices.IndexFunc(records, is); i >= 0 {
 			return records[i]
 		}
+		if err := c.crashed(); err != nil {
+			c.t.Fatalf("%s: a process has crashed: %v", what, err)
+		}
 	}
 	c.t.Fatalf("%s: timed out after %s", what, waitLimit)
 	return history.Record{}
+}
+
+// crashed returns the exit error of a process that the test did not kill, or nil.
+func (c *group) crashed() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, m := range c.members {
+		select {
+		case <-m.ended:
+			if m.err != nil && !m.killed {
+				return m.err
+			}
+		default:
+		}
+	}
+	return nil
 }
 
 // wrote matches an acknowledged write that started after the given time.

@@ -328,14 +328,19 @@ func (m *module) upWithOutput(flags ...string) (address string, stop func(), _ *
 	if err := cmd.Start(); err != nil {
 		m.Fatal(err)
 	}
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+
 	select {
 	case address = <-logged.found:
+	case err := <-exited:
+		m.Fatalf("solotick up exited before it was ready: %v\n%s", err, logged)
 	case <-time.After(10 * time.Minute): // the first build compiles all dependencies
 		m.Fatalf("solotick up did not become ready:\n%s", logged)
 	}
 	return address, sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGINT)
-		if err := cmd.Wait(); err != nil {
+		if err := <-exited; err != nil {
 			m.Errorf("%v\n%s", err, logged)
 		}
 	}), logged

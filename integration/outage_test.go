@@ -139,6 +139,9 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 			if leader, n := leaders(); n == 1 {
 				return leader
 			}
+			if len(ends) > 0 {
+				t.Fatalf("an election ended early: %v", <-ends)
+			}
 		}
 		t.Fatalf("want exactly one leader after %s", waitLimit)
 		return nil
@@ -186,8 +189,13 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 	elected()
 	cancel()
 	for range candidates {
-		if err := <-ends; !errors.Is(err, context.Canceled) {
-			t.Errorf("an election ended with %v", err)
+		select {
+		case err := <-ends:
+			if !errors.Is(err, context.Canceled) {
+				t.Errorf("an election ended with %v", err)
+			}
+		case <-time.After(waitLimit):
+			t.Fatal("an election did not end after its context was canceled")
 		}
 	}
 	if st := state(t, address, table, "named"); st.Held {

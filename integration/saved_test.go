@@ -31,6 +31,9 @@ func BenchmarkSavedChange(b *testing.B) {
 				m.write("jobs/job-0/main.go", strings.Replace(source, "error { return nil }", "error { println(`"+text+"`); return nil }", 1))
 				saved := time.Now()
 				for strings.Count(logged.String(), "changed: job-0 rebuilt") < n {
+					if time.Since(saved) > waitLimit {
+						b.Fatalf("job-0 was not rebuilt within %s:\n%s", waitLimit, logged)
+					}
 					time.Sleep(5 * time.Millisecond)
 				}
 				ready += time.Since(saved)

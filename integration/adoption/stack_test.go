@@ -74,6 +74,7 @@ func (a account) deleteStack(name string) {
 
 func (a account) awaitStack(name string, want types.StackStatus) types.Stack {
 	a.Helper()
+	deadline := time.Now().Add(5 * time.Minute)
 	for {
 		time.Sleep(200 * time.Millisecond)
 		out, err := cfn.NewFromConfig(a.cfg).DescribeStacks(a.Context(), &cfn.DescribeStacksInput{StackName: &name})
@@ -81,7 +82,7 @@ func (a account) awaitStack(name string, want types.StackStatus) types.Stack {
 		switch s := out.Stacks[0]; {
 		case s.StackStatus == want:
 			return s
-		case !strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS"):
+		case !strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS"), time.Now().After(deadline):
 			a.Fatalf("stack %s is in state %s: %s", name, s.StackStatus, aws.ToString(s.StackStatusReason))
 		}
 	}

@@ -56,6 +56,18 @@ func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
 	return b
 }
 
+// nextAction waits for the page to send an action.
+func (b scriptedUI) nextAction(t *testing.T) page.Action {
+	t.Helper()
+	select {
+	case a := <-b.actions:
+		return a
+	case <-time.After(stepTimeout):
+		t.Fatalf("the page sent no action within %s", stepTimeout)
+		return page.Action{}
+	}
+}
+
 // run returns a function that sends Lambda events to the UI as if they came from the job's nth
 // process.
 func (b scriptedUI) run(job string, n int) (emit func(lambda.EventKind, lambda.Event)) {
@@ -96,7 +108,7 @@ func TestRunPanel(t *testing.T) {
 	p.screenshot("run.png")
 
 	p.click("#run [data-do=again]")
-	if a := <-b.actions; a.Do != "again" || a.Run != 1 {
+	if a := b.nextAction(t); a.Do != "again" || a.Run != 1 {
 		t.Errorf("action = %+v", a)
 	}
 	next := b.run("daily", 2)
@@ -144,14 +156,14 @@ func TestDatesFormSendsRange(t *testing.T) {
 	p.do(chromedp.Navigate(b.url))
 	p.click("#monthly .toggle")
 	p.click("#monthly [data-do=next]")
-	if a := <-b.actions; a != (page.Action{Do: "next", Job: "monthly"}) {
+	if a := b.nextAction(t); a != (page.Action{Do: "next", Job: "monthly"}) {
 		t.Errorf("action = %+v", a)
 	}
 	p.until(`document.getElementById("trouble").textContent.includes("unsupported action")`)
 	p.click("#monthly .dates summary")
 	evaluate[string](p, `document.querySelectorAll("#monthly input").forEach((field, i) => { field.value = ["2026-01-01", "2026-12-31"][i]; }), ""`)
 	p.click("#monthly [data-do=dates]")
-	if a := <-b.actions; a != (page.Action{Do: "dates", Job: "monthly", From: "2026-01-01", To: "2026-12-31"}) {
+	if a := b.nextAction(t); a != (page.Action{Do: "dates", Job: "monthly", From: "2026-01-01", To: "2026-12-31"}) {
 		t.Errorf("action = %+v", a)
 	}
 	p.screenshot("dates.png")

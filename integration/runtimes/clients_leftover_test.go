@@ -3,6 +3,7 @@
 package runtimes
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -116,7 +117,10 @@ func overtakingWrapper(first, next string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.Path == "/step":
-			step <- struct{}{}
+			select {
+			case step <- struct{}{}:
+			case <-r.Context().Done():
+			}
 		case r.URL.Path != "/run":
 			io.WriteString(w, "{}")
 		case called.Swap(true):
@@ -145,7 +149,11 @@ func TestClientOrdersRunsByTheirRequests(t *testing.T) {
 			wrapper := httptest.NewServer(overtakingWrapper(runInfo("a", 5, 1), next))
 			j.Cleanup(wrapper.Close)
 
-			cmd := exec.CommandContext(j.Context(), j.language.interpreter, j.pick("-c", "-e"), j.pick(overtakenPython, overtakenNode))
+			// If the script's first request fails, nothing responds to its /step.
+			ctx, cancel := context.WithTimeout(j.Context(), time.Minute)
+			j.Cleanup(cancel)
+
+			cmd := exec.CommandContext(ctx, j.language.interpreter, j.pick("-c", "-e"), j.pick(overtakenPython, overtakenNode))
 			cmd.Env = append([]string{"SOLOTICK_RUN=" + wrapper.URL}, j.layer...)
 			if out, err := cmd.CombinedOutput(); err != nil || string(out) != "NoRun\n" {
 				j.Errorf("%s: got %q (%v), want NoRun", name, out, err)

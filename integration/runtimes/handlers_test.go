@@ -60,8 +60,11 @@ func TestRunsDoNotOverlap(t *testing.T) {
 	forEachLanguage(t, func(s languageTest) {
 		t, l := s.T, s.language
 		f := function(t, l, 12*time.Second)
-		first := make(chan lambda.Result)
-		go func() { first <- f.Invoke(tick(1, "sleep")) }()
+		first := make(chan lambda.Result, 1)
+		go func() {
+			defer close(first) // a failed Invoke exits this goroutine without a result
+			first <- f.Invoke(tick(1, "sleep"))
+		}()
 		f.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "handler started") })
 		f.MustSucceed(tick(1, "work"), singleton.Duplicate)
 		f.MustSucceed(tick(2, "work"), singleton.Skipped)

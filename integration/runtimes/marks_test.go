@@ -44,7 +44,10 @@ func newTimestampWriter(t *testing.T, l language) *timestampWriter {
 	}
 	m := &timestampWriter{dir: t.TempDir(), ended: make(chan lambda.Result, 1)}
 	m.Function = function(t, l, time.Minute, "MARKS="+m.dir, "MARKER="+self)
-	go func() { m.ended <- m.Invoke(tick(1, "mark")) }()
+	go func() {
+		defer close(m.ended) // a failed Invoke exits this goroutine without a result
+		m.ended <- m.Invoke(tick(1, "mark"))
+	}()
 	m.first = m.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "handler started") })
 	for _, name := range []string{"child", "grandchild"} {
 		for begin := time.Now(); m.last(name) == 0; time.Sleep(time.Millisecond) {
