@@ -50,6 +50,20 @@ func (l *durationValue) String() string {
 
 func (l *durationValue) Type() string { return "duration" }
 
+// explainFlagError adds a remedy to an error from parsing the command line.
+func explainFlagError(cmd *cobra.Command, err error) error {
+	_, invalidValue := errors.AsType[*pflag.InvalidValueError](err)
+	_, missingValue := errors.AsType[*pflag.ValueRequiredError](err)
+	if invalidValue || missingValue { // the flag itself was written correctly
+		return fmt.Errorf("%w; see `%s --help`", err, cmd.CommandPath())
+	}
+
+	if strings.Contains(cmd.Use, "-- COMMAND") && cmd.Flags().NArg() > 0 { // The arguments may be a command to run.
+		err = fmt.Errorf("%w; if the flag belongs to your command, put -- before the command: solotick %s", err, cmd.Use)
+	}
+	return fmt.Errorf("%w; `%s --help` lists the flags, which start with two dashes", err, cmd.CommandPath())
+}
+
 // checkExclusiveFlags enforces MarkFlagsMutuallyExclusive with a clearer message than cobra's.
 func checkExclusiveFlags(cmd *cobra.Command, _ []string) (err error) {
 	flags := cmd.Flags()

@@ -61,12 +61,7 @@ func newRoot(c Console) *cobra.Command {
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
 	root.SetOut(c.Out)
 	root.SetErr(c.Err)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if strings.Contains(cmd.Use, "-- COMMAND") && cmd.Flags().NArg() > 0 { // The arguments may be a command to run.
-			err = fmt.Errorf("%w; if the flag belongs to your command, put -- before the command: solotick %s", err, cmd.Use)
-		}
-		return fmt.Errorf("%w; `%s --help` lists the flags, which start with two dashes", err, cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(explainFlagError)
 
 	t := &target{Console: c}
 	t.bind(root.PersistentFlags())
