@@ -2,15 +2,15 @@ package status
 
 import "testing"
 
-func TestErrorEndKeepsCause(t *testing.T) {
+func TestShortErrorKeepsCause(t *testing.T) {
 	for text, want := range map[string]string{
-		"0123456789":                   "0123456789",
-		"read the orders: no table":    "…: no table",
-		"lire les données: refusée":    "…s: refusée",
-		"read the…denied: Query on…":   "… Query on…",
-		"bad cursor: to repair it, r…": "bad cursor…",
+		"exactly twenty runes":                    "exactly twenty runes",
+		"read the day's orders: no table":         "read the…rs: no table",
+		"KeyError: 'id' dans la clé refusée":      "KeyError… clé refusée",
+		"read the…denied: Query on …table/shop…":  "…denied: Query on …t…",
+		"invalid cursor: to repair it, run solo…": "invalid cursor: to r…",
 	} {
-		if got := errorEnd(text, 10); got != want {
+		if got := shortError(text, 20); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
