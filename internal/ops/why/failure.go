@@ -30,27 +30,36 @@ type attempt struct {
 	failed   bool
 	recorded bool // the function recorded a run, so it did start
 	ended    bool // the run also recorded its result
+	retrying bool // another run is in progress
 }
 
-// outdates reports whether a, which may be nil, has failed with another error since a dead letter. The operator has
+// outdates reports whether a, which may be nil, has failed in another way since a dead letter. The operator has
 // probably fixed the letter's cause. No attempt outdates a failed delivery, because a manual run does not test it.
 func (a *attempt) outdates(letter *Letter) bool {
-	if a == nil || len(a.errors) == 0 || letter.Undelivered {
+	if a == nil || letter.Undelivered || letter.At.IsZero() {
 		return false
 	}
 	return a.tick.Equal(letter.Tick) && a.began.After(letter.At) && !slices.Contains(a.errors, letter.Error)
 }
 
 // latestFailure chooses the invocation whose error and log the operator needs. It returns nil if the latest
-// invocation has not failed. If the operator asked about a past tick, only the invocations of that tick count.
+// invocation has not failed, or if an operator has closed or skipped its tick. If the operator asked about a past
+// tick, only the invocations of that tick count.
 func latestFailure(f *Facts) *attempt {
 	latest := tickAttempt(f)
 	if f.asksAboutPresent() {
 		last := lockAttempt(f)
-		failedWithoutLock := len(latest.errors) > 0 && latest.began.After(last.lastSeen) && len(f.State.Partitions) == 0
-		if !failedWithoutLock {
+		failedWithoutLock := len(latest.errors) > 0 && latest.began.After(last.lastSeen)
+		if !failedWithoutLock || !f.afterCompletedTick() || len(f.State.Partitions) > 0 {
 			latest = last
 		}
+	} else if completed(f) != nil {
+		return nil
+	}
+
+	skipped := f.InStoredGap() && latest.tick.Equal(f.Tick) && !f.rerunUnfinished()
+	if skipped || f.failureClosed() {
+		latest.failed = false
 	}
 
 	if letter := letterAfter(f, latest); letter != nil {
@@ -64,6 +73,9 @@ func latestFailure(f *Facts) *attempt {
 	if !latest.failed {
 		return nil
 	}
+
+	lock := health.Worst(f.State, f.Now).State
+	latest.retrying = f.asksAboutPresent() && lock.Held() && !f.Dead && !health.LastRunFailed(lock, f.Now)
 	return &latest
 }
 
@@ -151,7 +163,7 @@ func letterAfter(f *Facts, a attempt) *Letter {
 // if the diagnosis already has that error. A note is not enough if the main text describes an earlier failure.
 func latestCause(f *Facts, s story, notes []string) string {
 	failure := f.failure
-	if !needsFix(f, s) || len(failure.errors) == 0 {
+	if failure == nil || len(failure.errors) == 0 {
 		return ""
 	}
 
@@ -169,17 +181,10 @@ func latestCause(f *Facts, s story, notes []string) string {
 		return " An invocation failed at " + f.words.Time(failure.lastSeen) + ". Lambda reported: " + cause + "."
 	case s.lead.reason == DeadHolder && !failure.ended:
 		return " Lambda reported: " + cause + "."
+	case failure.retrying || failure.lastSeen.Before(f.Tick):
+		return " An earlier run, which started at " + f.words.Time(failure.began) + ", failed: " + cause + "."
 	}
 	return " The run that started at " + f.words.Time(failure.began) + " failed: " + cause + "."
-}
-
-// needsFix reports whether there is a failure whose tick no operator has closed or skipped.
-func needsFix(f *Facts, s story) bool {
-	if f.failure == nil {
-		return false
-	}
-	skipped := s.tick.reason == Gap && f.failure.tick.Equal(f.Tick)
-	return !f.failure.recorded || (!skipped && !f.failureClosed())
 }
 
 // quote prepares an error for a diagnosis. It masks secrets, because an older release may have recorded the error.

@@ -1,6 +1,7 @@
 package why_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -63,7 +64,7 @@ func (f *failures) failManualStart(minute int, message string) {
 	f.FailedRequest = &events.ControlChanged{Header: events.Header{Tick: tick2AM, At: minuteAfterTick(minute)}, By: "ana", Error: message}
 }
 
-// In every case, the latest error is "NEW".
+// In every case, the latest error is "NEW" or unknown.
 var latestFailureCases = map[string]struct {
 	given  func(*failures)
 	reason why.Reason
@@ -121,6 +122,14 @@ var latestFailureCases = map[string]struct {
 			f.fail(5, "b", "NEW")
 		},
 		reason: why.DeadLetter, quote: "failed: NEW.", log: "tail stream 01:05",
+	},
+	"repair crashes and is released": {
+		given: func(f *failures) {
+			f.deadLetter(0, "a", 1, "OLD")
+			f.State.Prev = &control.Record{Tick: tick2AM, RequestID: "b", Started: minuteAfterTick(5), Ended: minuteAfterTick(9), Outcome: "released"}
+			f.Remember(f.State.Prev)
+		},
+		reason: why.DeadLetter, quote: "A later attempt failed too.", log: "tail all since 01:05",
 	},
 	"repair cannot start": {
 		given: func(f *failures) {
@@ -187,6 +196,32 @@ func TestDiagnosisShowsOnlyLatestLogBeforePurge(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Errorf("%s, latest %v: got %q, want %q", name, latest, got, want)
 			}
+		}
+	}
+}
+
+func TestRunningRetryIsDistinguishedFromFailedRun(t *testing.T) {
+	f := newFailures()
+	f.fail(0, "a", "denied")
+	held(&f.Facts, tick2AM, 0)
+	f.State.Run.LogStream = "live"
+	f.Remember(f.State.Run)
+
+	want := regexp.MustCompile(`(?s)An earlier run.*denied.*watch report.*failed run's log:\s+tail stream 01:00.*tail stream live`)
+	if got := printed(f.Facts); !want.MatchString(got) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestCompletedTickQuotesNoErrorOfDuplicate(t *testing.T) {
+	for _, latest := range []bool{true, false} {
+		f := newFailures()
+		f.Latest = latest
+		f.State.Tick = tick2AM
+		f.publish(5, "b", "blocked", "throttled")
+
+		if got := why.Decide(f.Facts).Text; strings.Contains(got, "throttled") {
+			t.Errorf("latest %v: got %q", latest, got)
 		}
 	}
 }

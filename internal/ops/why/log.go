@@ -14,16 +14,25 @@ func logSteps(f *Facts, s story, work []Step) []Step {
 		return nil
 	}
 
-	steps := searchLog(f, s, work)
-	switch run := loggedRun(f); {
-	case !run.recorded || run.began.IsZero():
-		return steps
-	case run.stream != "":
-		return append(steps, investigation(f.LogCommand(run.stream, run.began)).introduce("To read the run's log:"))
-	case run.failed: // the run may have crashed before it could publish its stream
-		return append(steps, investigation(f.LogCommand("", run.began)).introduce("To read the function's log:"))
+	search := searchLog(f, s, work)
+	run := loggedRun(f)
+	if run.retrying {
+		return slices.Concat(search, readLog(f, run, "failed run"), readLog(f, tickAttempt(f), "run"))
 	}
-	return steps
+	return append(search, readLog(f, run, "run")...)
+}
+
+// readLog returns the command that shows a run's log, or nil. The noun names the run.
+func readLog(f *Facts, run attempt, noun string) []Step {
+	switch {
+	case !run.recorded || run.began.IsZero():
+		return nil
+	case run.stream != "":
+		return []Step{investigation(f.LogCommand(run.stream, run.began)).introduce("To read the " + noun + "'s log:")}
+	case run.failed: // the run may have crashed before it could publish its stream
+		return []Step{investigation(f.LogCommand("", run.began)).introduce("To read the function's log:")}
+	}
+	return nil
 }
 
 // loggedRun chooses the invocation whose log the operator needs: the latest failure, or else the tick's own run.
@@ -62,6 +71,9 @@ func searchLog(f *Facts, s story, work []Step) []Step {
 	if !judged.IsZero() && judged.Before(since) {
 		since = judged
 	}
+	if run := loggedRun(f); run.failed && run.stream == "" && run.began.Before(since) { // one command shows both
+		since = run.began
+	}
 	return []Step{investigation(f.LogCommand("", since)).introduce("To read the function's log, which also shows a failed start:")}
 }
 
@@ -90,7 +102,8 @@ func failedStart(f *Facts, s story, advice Step) (_ time.Time, found bool) {
 		return f.Health.Since, true
 	}
 
-	expected := f.Due || health.LongTickUnfinished(f.State) // the observer can choose a tick that no schedule has
+	unfinished := health.LongTickUnfinished(f.State) && f.Tick.Equal(f.State.Chain.Tick)
+	expected := f.Due || unfinished // the observer can choose a tick that no schedule has
 	notStarted := s.tick.reason == JustDue && !f.State.Held()
 	needsRun := advice.Command.effect == runs || notStarted || (f.Health.Failure != "" && f.afterCompletedTick())
 	logIrrelevant := slices.Contains([]Reason{Completed, Disabled}, s.tick.reason) || (f.superseded() && f.CatchesUp())
