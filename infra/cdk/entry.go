@@ -23,13 +23,9 @@ func checkEntry(entry string) error {
 	return nil
 }
 
-// builtEntries holds the results of buildEntryOnce. It needs no mutex, because jsii allows no concurrent calls.
-var builtEntries = map[entryBuild]string{}
-
-type entryBuild struct {
-	app                  constructs.IConstruct
-	source, architecture string
-}
+// buildMetadata is the prefix of a metadata key on the app. The rest of the key identifies a build, and
+// the value is its output directory.
+const buildMetadata = "solotick:build:"
 
 // buildEntryOnce is like buildEntry, but an app's stacks and stages share one build. The CDK would discard
 // the later builds, because it copies each directory only once per app.
@@ -39,11 +35,21 @@ func buildEntryOnce(scope constructs.Construct, entry string, architecture awsla
 		return "", err
 	}
 
-	key := entryBuild{scope.Node().Root(), source, *architecture.Name()}
-	if builtEntries[key] == "" {
-		builtEntries[key], err = buildEntry(entry, architecture)
+	app := scope.Node().Root().Node()
+	key := buildMetadata + *architecture.Name() + ":" + source
+	for _, m := range *app.Metadata() {
+		if built, ok := m.Data.(string); ok && *m.Type == key {
+			return built, nil
+		}
 	}
-	return builtEntries[key], err
+
+	dir, err = buildEntry(entry, architecture)
+	if err != nil {
+		return "", err
+	}
+
+	app.AddMetadata(&key, dir, nil)
+	return dir, nil
 }
 
 // buildEntry builds the main package in the directory entry, and returns a directory that contains

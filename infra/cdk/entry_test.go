@@ -118,6 +118,14 @@ func TestEntryIsBuiltOncePerApp(t *testing.T) {
 	if err := addStage(w, "prod", "./report/"); err != nil {
 		t.Errorf("the second stage: %v", err)
 	}
+
+	x86 := cdk.FunctionProps{Entry: "report", Timeout: spec.Timeout, Hosting: cdk.Hosting{Architecture: awslambda.Architecture_X86_64()}}
+	if _, err := cdk.NewFunction(w.stack, "Report", &x86); err == nil {
+		t.Error("another architecture reused the build")
+	}
+	if err := addStage(w, "other", "broken"); err == nil {
+		t.Error("another Entry reused the build")
+	}
 	if err := addStage(newWorld(t), "test", "report"); err == nil {
 		t.Error("another app reused the build, although its source or cache directory can differ")
 	}

@@ -29,6 +29,10 @@ func recoverError(constructor, id string, err *error, discard func()) {
 	*err = fmt.Errorf("cdk: %s %q: %s", constructor, id, message)
 }
 
+// skipUnreadable ignores a panic. A function that reads the user's resources only for a hint defers it,
+// because a hint must not fail the synthesis. jsii panics for some valid values, such as a target with Fn::If.
+func skipUnreadable() { _ = recover() }
+
 // validation runs at synthesis, to catch changes made after a construct was created.
 type validation struct{ problems func() []string }
 

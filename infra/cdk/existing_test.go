@@ -2,8 +2,6 @@ package cdk_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -107,32 +105,75 @@ func TestSynthesisNamesOtherTriggersOfFunction(t *testing.T) {
 	}
 }
 
-func TestTriggerSearchAcceptsIncludedRuleWithCondition(t *testing.T) {
-	const included = `
-Conditions: {Prod: !Equals [!Ref "AWS::Region", us-east-1]}
-Resources:
-  Queue: {Type: AWS::SQS::Queue}
-  Rule:
-    Type: AWS::Events::Rule
-    Properties:
-      ScheduleExpression: rate(1 hour)
-      Targets: [!If [Prod, {Id: a, Arn: !GetAtt Queue.Arn}, !Ref "AWS::NoValue"]]
-`
-	file := filepath.Join(t.TempDir(), "included.yaml")
-	if err := os.WriteFile(file, []byte(included), 0o600); err != nil {
-		t.Fatal(err)
-	}
-
+func TestTriggerSearchSkipsUnreadableResources(t *testing.T) {
 	w := newWorld(t)
-	cloudformationinclude.NewCfnInclude(w.stack, new("Included"), &cloudformationinclude.CfnIncludeProps{TemplateFile: &file})
-	for _, name := range []string{"refill", "report"} {
-		f := w.goFunction(name+"Function", awslambda.FunctionProps{})
-		addRule(w.stack, name+"Rule", hourlyRule(), f)
-		w.job(cdk.SingletonJobProps{Spec: job.Spec{Name: name, Schedule: "rate(1 hour)"}, Function: f})
-	}
+	cloudformationinclude.NewCfnInclude(w.stack, new("Included"), &cloudformationinclude.CfnIncludeProps{TemplateFile: new("testdata/conditional.yaml")})
+	w.convertWithOldRule("refill")
+	w.convertWithOldRule("report")
 
 	if infos := w.synthesizedInfos(); len(infos) != 2 {
 		t.Errorf("got the infos %q, want one for each job", infos)
+	}
+}
+
+// convertWithOldRule adds a job whose function keeps its rule.
+func (w *world) convertWithOldRule(name string) *cdk.SingletonJob {
+	f := w.goFunction(name+"Function", awslambda.FunctionProps{})
+	addRule(w.stack, name+"Rule", hourlyRule(), f)
+	return w.job(cdk.SingletonJobProps{Spec: job.Spec{Name: name, Schedule: "rate(1 hour)"}, Function: f})
+}
+
+func TestTriggerSearchCoversEachStack(t *testing.T) {
+	w := newWorld(t)
+	app := awscdk.Stage_Of(w.stack)
+	stacks := map[string]awscdk.Stack{
+		"parent":  w.stack,
+		"nested":  awscdk.NewNestedStack(w.stack, new("nested"), nil),
+		"sibling": awscdk.NewStack(app, new("sibling"), nil),
+	}
+
+	jobs := map[string]*cdk.SingletonJob{}
+	for name, stack := range stacks {
+		w.stack = stack
+		jobs[name] = w.convertWithOldRule(name)
+	}
+	app.Synth(nil)
+
+	for name, j := range jobs {
+		if infos := annotations(j.Construct, "info"); len(infos) != 1 || !strings.Contains(infos[0], name+"Rule") {
+			t.Errorf("%s: got the infos %q, want only its rule", name, infos)
+		}
+	}
+}
+
+// countedARN is a lazy value that counts how often it is resolved.
+type countedARN struct{ reads int }
+
+func (c *countedARN) Produce(awscdk.IResolveContext) *string {
+	c.reads++
+	return new("arn:aws:lambda:us-east-1:123456789012:function:other")
+}
+
+func TestTriggerSearchDoesNotRereadResourcesForEachJob(t *testing.T) {
+	reads := func(jobs ...string) int {
+		w := newWorld(t)
+		counted := &countedARN{}
+		arn := awscdk.Lazy_UncachedString(counted, nil)
+		awslambda.NewCfnVersion(w.stack, new("Version"), &awslambda.CfnVersionProps{FunctionName: arn})
+		awsevents.NewCfnRule(w.stack, new("Rule"), &awsevents.CfnRuleProps{
+			ScheduleExpression: new("rate(1 hour)"),
+			Targets:            []any{&awsevents.CfnRule_TargetProperty{Id: new("other"), Arn: arn}},
+		})
+
+		for _, name := range jobs {
+			w.convertWithOldRule(name)
+		}
+		w.template()
+		return counted.reads
+	}
+
+	if one, three := reads("a"), reads("a", "b", "c"); one != three {
+		t.Errorf("got %d reads with three jobs, want %d as with one job", three, one)
 	}
 }
 

@@ -173,11 +173,15 @@ func modulePath(dir string) string {
 
 // reportMissingLibrary makes synthesis report a Go executable that cannot take the job's lock. It adds an
 // info, because a warning would fail `cdk deploy --strict`. It cannot read zip files, images or code in S3.
+// If functions share an asset, only the first function has it as a child.
 func (j *SingletonJob) reportMissingLibrary() {
+	defer skipUnreadable()
+
 	asset, ok := j.Function.Node().TryFindChild(new("Code")).(awss3assets.Asset)
 	if !ok {
 		return
 	}
+
 	dir := *asset.AssetPath()
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(*awscdk.Stage_Of(asset).Outdir(), dir)
@@ -187,6 +191,7 @@ func (j *SingletonJob) reportMissingLibrary() {
 	if err != nil || (built.Main.Path == "" && len(built.Deps) == 0) { // some builds record no modules
 		return
 	}
+
 	isLibrary := func(m *debug.Module) bool { return m.Path == version.Module }
 	if isLibrary(&built.Main) || slices.ContainsFunc(built.Deps, isLibrary) {
 		return

@@ -54,12 +54,12 @@ type SingletonJobProps struct {
 	//
 	// A Go function must call solotick.Start, not lambda.Start or solotick.Wrap. The function must
 	// serve only this job, because it then rejects other events, such as HTTP requests. The construct
-	// does not build Function. Unless the CDK does, as for a GoFunction, rebuild it before each deployment.
+	// does not build Function. Unless it is a GoFunction, rebuild its executable before each deployment.
 	//
 	// Remove the function's own triggers, retry settings and destinations, also in other stacks. With
 	// an old rule or schedule, the job runs for both triggers and can repeat its work. Synthesis names
-	// such a trigger only if it is in the function's stack. To keep Lambda's retries, set Spec.Retries,
-	// which defaults to 0.
+	// such a trigger only if it is in the function's stack, and can miss one that uses Fn::If or an
+	// override. To keep Lambda's retries, set Spec.Retries, which defaults to 0.
 	//
 	// After missed ticks, the job runs only once, so a handler that does one tick's work needs a loop;
 	// see "Kinds of handler" in docs/jobs.md. The job also does not know which work the function has
