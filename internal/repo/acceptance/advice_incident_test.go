@@ -20,6 +20,7 @@ type incidentPlan struct {
 	Schedule  string
 	Scheduler bool
 	Alias     bool
+	Stack     bool // the job is in a project stack
 	Faults    []plannedFault
 	Late      bool // the operator first looks after the next tick
 	Alerts    bool // the operator starts with the commands in the alerts
@@ -27,6 +28,7 @@ type incidentPlan struct {
 	Slow      bool // a healthy run needs over half of its timeout
 
 	AlertAfter time.Duration // 0 for the default rule
+	Err        error         // of a failing handler
 }
 
 // A plannedFault lasts for some ticks. The operator may then apply one of the runbook's procedures.
@@ -48,6 +50,7 @@ func drawIncident(seed uint64) incidentPlan {
 		Alias:     r.IntN(4) == 0,
 		Late:      r.IntN(2) == 0,
 		Alerts:    r.IntN(2) == 0,
+		Err:       simulation.LongError(seed),
 	}
 	causes := []string{
 		"fail", "fail", "fail", "fail once", "fail once", "kill", "timeout", "init", "outage", "outage", "undelivered",
@@ -67,6 +70,27 @@ func drawIncident(seed uint64) incidentPlan {
 	p.AlertAfter = pick(r, 0, 0, 0, 5*time.Minute, 45*time.Minute)
 	// A job that catches up can need two handler calls in one invocation, and a slow rerun does not fit into a minute.
 	p.Slow = r.IntN(2) == 0 && !p.catchesUp() && p.Schedule != simulation.EveryMinute
+	return p
+}
+
+// drawStackIncident returns a plan for a Go job in a project stack. It omits the plans in which the job runs
+// without the lock, because their procedures are for adopted functions.
+func drawStackIncident(seed uint64) incidentPlan {
+	bypasses := func(f plannedFault) bool {
+		return slices.Contains(unlocked, f.Cause) || slices.Contains(unlocked, f.Then)
+	}
+
+	r := rand.New(rand.NewPCG(seed, 2))
+	p := drawIncident(r.Uint64())
+	for !p.catchesUp() || slices.ContainsFunc(p.Faults, bypasses) {
+		p = drawIncident(r.Uint64())
+	}
+
+	kinds := []string{"Go", "long Go", "Go with retries", "after", "partitioned"}
+	p.Kind = kinds[seed%uint64(len(kinds))]
+	p.Stack = true
+	p.Scheduler = true
+	p.Alias = false
 	return p
 }
 
@@ -107,7 +131,7 @@ func (p faultPeriod) includes(due time.Time) bool {
 }
 
 func newIncident(s *simulation.Installation, p incidentPlan) *incident {
-	f := &simulation.Function{Name: "report", Schedule: p.Schedule, Scheduler: p.Scheduler, FailAt: 1}
+	f := &simulation.Function{Name: "report", Schedule: p.Schedule, Scheduler: p.Scheduler, FailAt: 1, Err: p.Err}
 	i := &incident{Installation: s, plan: p, job: f, source: f}
 	if p.catchesUp() {
 		f.Items = 3
@@ -121,6 +145,8 @@ func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 		f.Runtime = simulation.GoWrap
 	case "Go":
 		f.Runtime = simulation.GoStart
+	case "Go with retries":
+		f.Runtime, f.Spec = simulation.GoStart, `{"retries":2}`
 	case "long":
 		f.Spec = longSpec
 	case "long Go":
@@ -128,7 +154,7 @@ func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 	case "partitioned":
 		f.Spec = `{"finishWithin":"1h","partitions":2}`
 	case "after":
-		i.source = s.Deploy(&simulation.Function{Name: "import", Spec: longSpec, Schedule: p.Schedule, Scheduler: p.Scheduler})
+		i.source = &simulation.Function{Name: "import", Spec: longSpec, Schedule: p.Schedule, Scheduler: p.Scheduler}
 		f.Spec, f.Schedule = `{"finishWithin":"1h","after":"import"}`, ""
 	}
 	if p.Alias && p.Kind != "after" { // the observer invokes $LATEST
@@ -137,7 +163,16 @@ func newIncident(s *simulation.Installation, p incidentPlan) *incident {
 	if p.AlertAfter > 0 {
 		f.Variables = alertAfter(p.AlertAfter.String())
 	}
+	if p.Stack {
+		f.Runtime = simulation.GoStack
+		i.source.Runtime = simulation.GoStack
+	}
+
+	if i.source != f {
+		s.Deploy(i.source)
+	}
 	s.Deploy(f)
+
 	client, jobs := s.Client("report")
 	i.client, i.lock = client, jobs[0].Spec.Name
 	graceOf := func(name string) time.Duration {

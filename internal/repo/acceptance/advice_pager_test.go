@@ -15,7 +15,7 @@ import (
 
 // stopsTicks lists the causes that must page. The other causes are exempt:
 //
-//   - During a table outage, the observer cannot store an incident. It must raise the table's alarm instead.
+//   - During a table outage, the observer cannot store an incident. It must raise an alarm instead.
 //   - A pause is deliberate.
 //   - A job with after has no trigger that could bypass its lock, so it only disappears.
 //   - The observer can start an undelivered tick of a long job itself.
@@ -40,6 +40,7 @@ func (i *incident) watchPager(cause string) pagerWatch {
 	w.deadline = w.pageDeadline()
 	w.wasQuiet = len(i.periods) == 0
 	i.TakeObserverLog()
+	i.TakeObserverErrors()
 	return w
 }
 
@@ -86,7 +87,7 @@ func (w pagerWatch) check() {
 	pages := slices.DeleteFunc(w.Alerts()[w.seen:], func(e alert.Event) bool { return e.Action != alert.Trigger })
 	switch {
 	case w.cause == "outage":
-		if !strings.Contains(w.TakeObserverLog(), installation.TableFailure) {
+		if !w.outageRaisedAlarm() {
 			w.Error("pager: the table outage raises no alarm")
 		}
 	case w.cause == "fail once":
@@ -104,6 +105,16 @@ func (w pagerWatch) check() {
 			w.Error("pager: the fault lasts, but no incident is open")
 		}
 	}
+}
+
+// outageRaisedAlarm reports whether the observer has given CloudWatch the signal for an alarm. A stack has no table
+// alarm. Its alarms watch for the observer's failed invocations, and for checks without a summary.
+func (w pagerWatch) outageRaisedAlarm() bool {
+	log := w.TakeObserverLog()
+	if w.plan.Stack {
+		return len(w.TakeObserverErrors()) > 0 && !strings.Contains(log, "jobs looked after")
+	}
+	return strings.Contains(log, installation.TableFailure)
 }
 
 // overtakes reports whether the next tick can start before Lambda's retry, which is then superseded.

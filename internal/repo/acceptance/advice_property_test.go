@@ -36,16 +36,27 @@ import (
 //   - No plan has CatchUp, an overlap policy, invalid settings, a rename or an unrelated second job.
 //   - In about half of the plans, no work is missing when the operator starts.
 //
-// To repeat a plan, set TEST_SEED=N and pass -run 'AdviceProperties/^N$'.
-func TestAdviceProperties(t *testing.T) {
+// To repeat a plan, set TEST_SEED=N and pass -run 'TestAdviceProperties/^N$'.
+func TestAdviceProperties(t *testing.T) { playIncidents(t, 20, drawIncident) }
+
+// TestStackAdviceProperties is [TestAdviceProperties] for the Go jobs of a project stack.
+func TestStackAdviceProperties(t *testing.T) { playIncidents(t, 10, drawStackIncident) }
+
+func playIncidents(t *testing.T, count int, draw func(seed uint64) incidentPlan) {
+	t.Helper()
 	slow.SkipIfRace(t)
 	first := seed.First(t)
-	for n := range uint64(seed.Cases(t, 20)) {
+	for n := range uint64(seed.Cases(t, count)) {
 		t.Run(fmt.Sprint(first+n), func(t *testing.T) {
 			t.Parallel()
-			plan := drawIncident(first + n)
+			plan := draw(first + n)
 			t.Logf("%+v", plan)
-			simulate(t, func(s *simulation.Installation) {
+
+			options := simulation.Options{CLI: simulatedCLI}
+			if plan.Stack {
+				options = simulation.Options{CLI: stackCLI, Stack: true}
+			}
+			simulation.Run(t, options, func(s *simulation.Installation) {
 				o := &onCall{incident: newIncident(s, plan), warned: map[time.Time]bool{}}
 				o.play()
 			})

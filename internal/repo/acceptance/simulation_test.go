@@ -19,7 +19,15 @@ func simulate(t *testing.T, test func(*simulation.Installation)) {
 }
 
 func simulatedCLI(ctx context.Context, args []string, terminal simulation.Terminal) int {
-	env := map[string]string{"USER": simulation.Operator}
+	return runWithEnv(ctx, args, terminal, map[string]string{"USER": simulation.Operator})
+}
+
+// stackCLI is like simulatedCLI, in a shell that selects the simulation's stack.
+func stackCLI(ctx context.Context, args []string, terminal simulation.Terminal) int {
+	return runWithEnv(ctx, args, terminal, map[string]string{"USER": simulation.Operator, "SOLOTICK_STACK": "solotick"})
+}
+
+func runWithEnv(ctx context.Context, args []string, terminal simulation.Terminal, env map[string]string) int {
 	return cli.Run(ctx, args, cli.Console{
 		Getenv: func(name string) string { return env[name] }, AWS: &terminal.AWS,
 		In: terminal.In, Out: terminal.Out, Err: terminal.Err, Interactive: terminal.Interactive, Width: terminal.Width,

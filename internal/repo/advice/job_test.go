@@ -302,9 +302,10 @@ func (c call) injectFault(ctx context.Context, here place) error {
 		return nil
 	}
 
+	failure := simulation.LongError(uint64(c.run.Tick.Hour()))
 	switch c.fault.effect {
 	case skipsItem:
-		return singleton.Skip(simulation.ErrDown)
+		return singleton.Skip(failure)
 	case isKilled:
 		c.awaitOlderTickEvent(ctx)
 		if c.job.stack {
@@ -316,6 +317,6 @@ func (c call) injectFault(ctx context.Context, here place) error {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	default:
-		return simulation.ErrDown
+		return failure
 	}
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,7 @@ const (
 	Layer   Runtime = iota // a Python function with the layer and the wrapper
 	GoWrap                 // a Go function that calls solotick.Wrap
 	GoStart                // a Go function that calls solotick.Start
+	GoStack                // like GoStart, but a job of the stack; it needs [Options.Stack], and has no Alias or Input
 )
 
 // Function is a Lambda function, its trigger and its handler.
@@ -107,6 +109,12 @@ func (s *Installation) Deploy(f *Function) *Function {
 	f.upstream, _, _ = strings.Cut(settings.After, ",")
 	s.functions[f.Name] = f
 	s.mu.Unlock()
+
+	if f.Runtime == GoStack {
+		s.deployInStack(f)
+		return f
+	}
+
 	s.Account.Edit(func() {
 		f.configure(s.Account, f.Name, variables)
 		f.configure(s.Account, f.Target(), variables)
@@ -123,10 +131,21 @@ func (s *Installation) Deploy(f *Function) *Function {
 
 func (f *Function) timeout() time.Duration { return cmp.Or(f.Timeout, 30*time.Second) }
 
+// variable returns the last value of one of f.Variables, or "" if it is not set.
+func (f *Function) variable(name string) string {
+	for _, variable := range slices.Backward(f.Variables) {
+		if value, found := strings.CutPrefix(variable, name+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
 func (f *Function) spec() string {
 	spec := cmp.Or(f.Spec, "{}")
 	fields := map[string]any{"name": f.Name, "timeout": f.timeout().String(), "lease": "5s"}
-	if f.Runtime != GoStart || json.Unmarshal([]byte(spec), &fields) != nil {
+	callsStart := f.Runtime == GoStart || f.Runtime == GoStack
+	if !callsStart || json.Unmarshal([]byte(spec), &fields) != nil {
 		return spec
 	}
 	complete, _ := json.Marshal(fields) // the values came from JSON

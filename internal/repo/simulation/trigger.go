@@ -189,11 +189,17 @@ func (s *Installation) setState(name, state string) {
 	s.EditTrigger(name, func(t accounttest.Object) { t["State"] = state })
 }
 
-// Reschedule changes the expression of a function's trigger, without a deployment of the function.
+// Reschedule changes the expression of a function's trigger, without a deployment of the function. A stack
+// is deployed again, because its manifest has the expression too.
 func (s *Installation) Reschedule(f *Function, expression string) {
 	s.Helper()
 	s.Note("trigger %s becomes %s", f.Name, expression)
 	f.Schedule = expression
+	if f.Runtime == GoStack {
+		s.deployInStack(f)
+		return
+	}
+
 	s.EditTrigger(f.Name, func(t accounttest.Object) { t["ScheduleExpression"] = expression })
 }
 
