@@ -4,6 +4,7 @@ package acceptance
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -39,31 +40,48 @@ type everydayFailure struct {
 	cause string
 	// symptom is set if only Lambda knows the cause. It then suffices for status and the alert.
 	symptom string
-	// listed must be in the list of status, which has room for only part of an error.
+	// listed, if set, must be in the list of status, which has room for only part of an error.
 	listed string
 }
 
 const deadHolder = `crashed|dead for|died`
 
 var (
-	missingGrant = everydayFailure{name: "missing grant", handler: handlerReturning(simulation.ErrDenied), cause: `dynamodb:Query.*table/shop-Orders`, listed: `dynamodb:Query|table/shop-Orders`}
-	missingTable = everydayFailure{name: "missing table", handler: handlerReturning(simulation.ErrNoTable), cause: `resource not found`, listed: `resource not found`}
-	fatalHandler = everydayFailure{name: "log.Fatal", handler: handlerExiting("exit status 1"), cause: `exit status 1`, symptom: deadHolder}
+	missingGrant = everydayFailure{
+		name: "missing grant", handler: handlerReturning(simulation.ErrDenied),
+		cause: `dynamodb:Query.*table/shop-Orders`, listed: `dynamodb:Query|table/shop-Orders`,
+	}
+	missingTable = returnedError("missing table", simulation.ErrNoTable, `resource not found`)
+	fatalHandler = exitInHandler("log.Fatal", "exit status 1")
 	fatalMain    = everydayFailure{name: "main exits", cause: `exit status 1`, symptom: `cannot start|during init|dead letters`}
 )
 
-var everydayFailures = []everydayFailure{
+// distinctFailures has one failure for each way in which an invocation can fail.
+var distinctFailures = []everydayFailure{
 	missingGrant,
-	missingTable,
-	{name: "invalid query", handler: handlerReturning(simulation.ErrReservedWord), cause: `reserved keyword: day`, listed: `keyword: day`},
-	{name: "no connection", handler: handlerReturning(simulation.ErrNoConnection), cause: `connection refused`, listed: `connection refused`},
+	{name: "handler panics", handler: dereferenceNil, cause: `nil pointer`, listed: `nil pointer`},
 	fatalHandler,
-	{name: "goroutine panics", handler: handlerExiting("exit status 2"), cause: `exit status 2`, symptom: deadHolder},
-	{name: "out of memory", handler: handlerExiting("signal: killed"), cause: `signal: killed`, symptom: deadHolder},
 	fatalMain,
-	{name: "handler panics", handler: dereferenceNil, cause: `nil pointer`},
-	{name: "timeout", handler: awaitDeadline, takes: job.DefaultTimeout, cause: `out.of.time`},
 	{name: "hang", handler: ignoreDeadline, takes: job.DefaultTimeout, cause: `ignores its context`, symptom: `timed out|` + deadHolder},
+	{name: "timeout", handler: awaitDeadline, takes: job.DefaultTimeout, cause: `out.of.time`},
+}
+
+// everydayFailures adds the failures that differ only in their text.
+var everydayFailures = slices.Concat(distinctFailures, []everydayFailure{
+	missingTable,
+	returnedError("invalid query", simulation.ErrReservedWord, `reserved keyword: day`),
+	exitInHandler("goroutine panics", "exit status 2"),
+	exitInHandler("out of memory", "signal: killed"),
+	returnedError("no connection", simulation.ErrNoConnection, `connection refused`),
+})
+
+// returnedError returns a failure whose error ends with its cause.
+func returnedError(name string, err error, cause string) everydayFailure {
+	return everydayFailure{name: name, handler: handlerReturning(err), cause: cause, listed: cause}
+}
+
+func exitInHandler(name, status string) everydayFailure {
+	return everydayFailure{name: name, handler: handlerExiting(status), cause: status, symptom: deadHolder}
 }
 
 func (f everydayFailure) causeOrSymptom() string {
@@ -109,9 +127,9 @@ func forEachJob(t *testing.T, name string, test func(*shop)) {
 
 // forEachFailure runs a test for each failure of each kind of job. The quick suite tests each failure with only
 // one kind of job, and takes the kinds in turn.
-func forEachFailure(t *testing.T, test func(*shop, everydayFailure)) {
+func forEachFailure(t *testing.T, failures []everydayFailure, test func(*shop, everydayFailure)) {
 	t.Helper()
-	for n, f := range everydayFailures {
+	for n, f := range failures {
 		for kind, j := range shopJobs {
 			if !testing.Short() || kind == n%len(shopJobs) {
 				inShop(t, f.name+"/"+j.name, j.spec, func(s *shop) { test(s, f) })

@@ -89,16 +89,16 @@ func (s *shop) wantMatch(source, text, pattern string) {
 	}
 }
 
-// wantDiagnosis checks that why gives a failure's cause and then its log, and no advice that denies the failure.
+// wantDiagnosis checks that why gives a failure's cause and its log, and no advice that denies the failure.
 func (s *shop) wantDiagnosis(cause string) {
 	s.Helper()
 	failed := s.latestFailure()
 	why := s.output("why report")
 
-	beforeLog, _, _ := strings.Cut(why, "logs tail")
-	s.wantMatch("why", beforeLog, cause)
+	s.wantMatch("why", why, cause)
 	s.wantLogOf(failed, why)
 
+	beforeLog, _, _ := strings.Cut(why, "logs tail")
 	if strings.Contains(beforeLog, "--skip") || strings.Contains(beforeLog, "purge-queue") {
 		s.Error("why offers to discard work or evidence before it offers the log")
 	}

@@ -20,13 +20,16 @@ import (
 // allRetries is the time from a tick until every kind of job has stopped retrying it.
 const allRetries = 90 * time.Minute
 
+// aboveLog ends a pattern that must be in the main text of why, not only in a note below an earlier error.
+const aboveLog = `.*logs tail`
+
 func TestFirstFailureOfFirstTick(t *testing.T) {
-	forEachFailure(t, func(s *shop, f everydayFailure) { s.failAndRepair(simulation.Night, f) })
+	forEachFailure(t, everydayFailures, func(s *shop, f everydayFailure) { s.failAndRepair(simulation.Night, f) })
 }
 
 func TestFirstFailureOfLaterTick(t *testing.T) {
 	slow.SkipIfShort(t)
-	forEachFailure(t, func(s *shop, f everydayFailure) { s.failAndRepair(simulation.Night.Add(simulation.Day), f) })
+	forEachFailure(t, distinctFailures, func(s *shop, f everydayFailure) { s.failAndRepair(simulation.Night.Add(simulation.Day), f) })
 }
 
 func (s *shop) failAndRepair(tick time.Time, f everydayFailure) {
@@ -51,12 +54,12 @@ func (s *shop) failAndRepair(tick time.Time, f everydayFailure) {
 
 // The guide says to run a job right after its deployment.
 func TestFirstFailureOfManualRun(t *testing.T) {
-	forEachFailure(t, (*shop).failManualRun)
+	forEachFailure(t, everydayFailures, (*shop).failManualRun)
 }
 
 func TestFirstFailureOfManualRunAfterCheck(t *testing.T) {
 	slow.SkipIfShort(t)
-	forEachFailure(t, func(s *shop, f everydayFailure) {
+	forEachFailure(t, distinctFailures, func(s *shop, f everydayFailure) {
 		s.Until(nightMinute(-9))
 		s.failManualRun(f)
 	})
@@ -64,7 +67,7 @@ func TestFirstFailureOfManualRunAfterCheck(t *testing.T) {
 
 func TestFirstFailureOfManualRunAfterSuccess(t *testing.T) {
 	slow.SkipIfShort(t)
-	forEachFailure(t, func(s *shop, f everydayFailure) {
+	forEachFailure(t, distinctFailures, func(s *shop, f everydayFailure) {
 		s.Until(nightMinute(5))
 		s.failManualRun(f)
 	})
@@ -111,7 +114,7 @@ func TestFirstFailureOfRepair(t *testing.T) {
 			s.followAdvice()
 			s.Pass(time.Minute)
 
-			s.wantDiagnosis(next.cause)
+			s.wantDiagnosis(next.cause + aboveLog)
 			s.wantRepair(simulation.Night)
 		})
 	}
@@ -125,10 +128,10 @@ func TestFirstFailureFollowedByFailedStarts(t *testing.T) {
 		s.deploy(fatalMain.handler)
 
 		s.Until(nightMinute(10))
-		s.wantDiagnosis(fatalMain.cause)
+		s.wantDiagnosis(fatalMain.cause + aboveLog)
 
 		s.Until(simulation.Night.Add(allRetries))
-		s.wantDiagnosis(fatalMain.cause)
+		s.wantDiagnosis(fatalMain.cause + aboveLog)
 	}
 
 	inShop(t, "retries", retriedReport, test)
