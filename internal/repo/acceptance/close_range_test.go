@@ -74,29 +74,37 @@ func TestWhyAdvisesNoRerunOfNewDueTimeInClosedGap(t *testing.T) {
 
 // The operator sets the last completed tick twice, with no run in between. The lock item joins the two gaps.
 func TestJoinedGapIsClosedOnlyIfBothPartsAre(t *testing.T) {
-	for name, c := range map[string]struct{ closesFirst, closesSecond bool }{
-		"both parts":  {true, true},
-		"first part":  {true, false},
-		"second part": {false, true},
+	for name, c := range map[string]struct{ closesFirst, closesSecond, wantRerun bool }{
+		"both parts":  {closesFirst: true, closesSecond: true},
+		"first part":  {closesFirst: true, wantRerun: true},
+		"second part": {closesSecond: true, wantRerun: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation.Installation) {
 				f := failTicks(s, &simulation.Function{Runtime: simulation.GoStart}, 4)
-				skip := func(tick string, closes bool) {
-					out := s.Want(exitOK, "progress export --skip --reason done --tick "+tick)
-					if closes {
-						s.Shell(quotedCommand(out.Stdout))
-					}
+				skipTo := func(tick string) (closeCommand string) {
+					return quotedCommand(s.Want(exitOK, "progress export --skip --reason done --tick "+tick).Stdout)
 				}
-				skip("2000-01-03T04:00:07Z", c.closesFirst)
-				skip("2000-01-03T06:00:07Z", c.closesSecond)
+
+				closeFirst := skipTo("2000-01-03T04:00:07Z")
+				if c.closesFirst {
+					s.Want(exitOK, closeFirst)
+				}
+
+				closeSecond := skipTo("2000-01-03T06:00:07Z")
+				switch {
+				case c.closesFirst && c.closesSecond:
+					s.Want(exitOK, closeSecond)
+				case c.closesSecond:
+					s.Want(exitCannotRun, closeSecond, "close as a whole")
+				}
 
 				for _, schedule := range []string{f.Schedule, "cron(45 * * * ? *)"} {
 					s.Reschedule(f, schedule)
 					s.PassTicks(f, 1)
 					why := s.Shell("why export").Stdout
-					if advisesRerun := strings.Contains(why, "--force"); advisesRerun == (c.closesFirst && c.closesSecond) {
-						s.Errorf("with %s, the advice is wrong:\n%s", schedule, why)
+					if advisesRerun := strings.Contains(why, "--force"); advisesRerun != c.wantRerun {
+						s.Errorf("with %s, advisesRerun is %t, want %t:\n%s", schedule, advisesRerun, c.wantRerun, why)
 					}
 				}
 			})
