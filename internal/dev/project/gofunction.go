@@ -79,14 +79,33 @@ func recipePaths(makefile, target string) (paths []string) {
 			inRecipe = slices.Contains(strings.Fields(targets), target)
 			continue
 		}
-		for word := range strings.FieldsSeq(line) {
-			word = strings.Trim(word, `"';`)
-			const notRelative = "-$/" // a flag, a variable or an absolute path
-			isRelativePath := !strings.ContainsAny(word[:min(len(word), 1)], notRelative) && strings.Contains(word, "/")
-			if inRecipe && isRelativePath {
-				paths = append(paths, word)
-			}
+		if inRecipe {
+			paths = append(paths, commandPaths(line)...)
 		}
+	}
+	return paths
+}
+
+// commandPaths returns the relative paths in one line of a recipe. It follows cd, as in `cd report && go build`.
+func commandPaths(line string) (paths []string) {
+	const notRelative = "-$/" // a flag, a variable or an absolute path
+	builds := strings.Contains(line, " build")
+
+	var dir, previous string
+	for word := range strings.FieldsSeq(line) {
+		word = strings.Trim(word, `"';@()`)
+		isRelative := !strings.ContainsAny(word[:min(len(word), 1)], notRelative)
+		switch {
+		case isRelative && builds && previous == "cd" && dir == "":
+			dir = word
+		case isRelative && strings.Contains(word, "/"):
+			paths = append(paths, filepath.Join(dir, word))
+		}
+		previous = word
+	}
+
+	if dir != "" {
+		paths = append(paths, dir)
 	}
 	return paths
 }

@@ -262,6 +262,8 @@ func TestNonJobGetsOnlyItsOwnTable(t *testing.T) {
 		"CodeUri":                      {[]string{users + place}, "Orders", false},
 		"Handler below a library":      {[]string{users + orders("Place", "Runtime: go1.x, Handler: orders/create")}, "Orders", false},
 		"recipe":                       {[]string{users + orders("Place", "CodeUri: .") + makefile}, "Orders", false},
+		"recipe with cd":               {[]string{users + orders("Enter", "CodeUri: orders") + makefile}, "Orders", false},
+		"recipe with cd and a path":    {[]string{users + orders("Enter", "CodeUri: .") + makefile}, "Orders", false},
 		"same ID in two templates":     {[]string{orders("Create", "CodeUri: orders/create"), users}, "Orders", false},
 		"same template twice":          {[]string{users + place, users + place}, "Orders", false},
 		"name, unknown recipe":         {[]string{mail + orders("Create", "CodeUri: .") + makefile}, "Orders", true},
@@ -282,7 +284,8 @@ func TestNonJobGetsOnlyItsOwnTable(t *testing.T) {
 				"shop.go":               "package shop",
 				"users/create/main.go":  "package main",
 				"orders/create/main.go": "package main",
-				"Makefile":              "build-Place:\n\tgo vet ./ && go build ./orders/create\n",
+				"Makefile":              "build-Place:\n\tgo vet ./ && go build ./orders/create\nbuild-Enter:\n\tcd orders && go build ./create\n",
+				"orders/Makefile":       "build-Enter:\n\tcd create && go build -o $(ARTIFACTS_DIR)/bootstrap\n",
 			}
 			var o Options
 			for i, resources := range test.templates {
