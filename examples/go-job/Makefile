@@ -5,7 +5,10 @@ build-Refill:
 	CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -trimpath -buildvcs=false -tags lambda.norpc -ldflags=-s -o "$${ARTIFACTS_DIR:?}/bootstrap" ./refill
 	chmod 755 "$$ARTIFACTS_DIR/bootstrap"
 
-# This target deletes its build, so that a later `sam deploy` fails instead of deploying old code.
+# This target deletes the built functions, even after Ctrl-C, so that a later `sam deploy` fails
+# instead of deploying old code.
 .PHONY: deploy
 deploy:
-	trap 'rm -rf .aws-sam/build/Refill' EXIT; sam build && sam deploy
+	trap 'rm -rf .aws-sam/build/*/' EXIT; \
+	trap 'exit 1' HUP INT TERM; \
+	sam build && sam deploy
