@@ -41,14 +41,18 @@ func TestGoJobRecipes(t *testing.T) {
 		a.editFile("Makefile", "amd64", "arm64")
 	}
 
-	if out := a.runTool("sam", "! sam deploy 2>&1"); !strings.Contains(out, "Template file not found") {
-		t.Errorf("sam deploy without a build: got %q, want a missing template", out)
-	}
+	// A tool's cache must notice an edit outside the function's directory.
+	a.editFile("refill/main.go", `"context"`, `"context"; "shop/quota"`)
+	a.editFile("refill/main.go", `"100"`, "quota.Credits")
+	a.editFile("samconfig.toml", "[default.build.parameters]", "[default.build.parameters]\ncached = true")
+
+	a.wantToolError("sam", "sam deploy", "Template file not found") // instead of uploading the source
 
 	for _, tool := range []string{"cdk", "sam"} {
 		t.Run(tool, func(t *testing.T) {
 			a := account{t, a.cfg, a.cli, a.dir, a.lastTick}
 			job := "go-job-" + tool + "-refill"
+			a.writeQuota(`"100"`)
 			redeploy := a.deployRecipe(tool)
 			a.wantExecutableByAll(job)
 			table := a.shopTable(job)
@@ -60,14 +64,14 @@ func TestGoJobRecipes(t *testing.T) {
 			}
 			a.wantNumber(table, "quota", "credits", "100")
 
-			// The guide's last command must deploy an edit, and keep the job's lock.
-			a.editFile("refill/main.go", `"100"`, `"200"`)
-			defer a.editFile("refill/main.go", `"200"`, `"100"`)
 			if tool == "sam" {
-				if out := a.runTool(tool, "! sam deploy 2>&1"); !strings.Contains(out, "does not exist") {
-					t.Errorf("sam deploy without a new build: got %q, want missing code", out)
-				}
+				a.wantToolError(tool, "sam deploy", "does not exist") // instead of reusing the build
 			}
+			a.writeQuota("misspelled")
+			a.wantToolError(tool, redeploy, "undefined: misspelled")
+
+			// The guide's last command must deploy an edit, and keep the job's lock.
+			a.writeQuota(`"200"`)
 			a.runTool(tool, redeploy)
 
 			a.setCredits(table, "7") // a second reset is visible only after credits were spent
@@ -104,7 +108,7 @@ func pastTick(age time.Duration) string {
 func (a account) deployRecipe(tool string) (last string) {
 	a.Helper()
 	// There is no terminal on which to approve the IAM changes.
-	commands := a.sample("deploy.md", "commands: deploy with "+tool, "cdk deploy", "cdk deploy --require-approval never")
+	commands := a.sample("deploy.md", "commands: deploy with "+tool, "cdk deploy", "cdk deploy --strict --require-approval never")
 	for command := range strings.SplitSeq(commands, "\n") {
 		a.runTool(tool, command)
 		last = command
@@ -123,9 +127,28 @@ func (a account) runTool(tool, command string) string {
 	return a.shell(strictMac + shell.Line(deploy, tool, "sh", "-c", command))
 }
 
+// wantToolError checks that a command fails, and that its output contains want.
+func (a account) wantToolError(tool, command, want string) {
+	a.Helper()
+	if out := a.runTool(tool, "! "+command+" 2>&1"); !strings.Contains(out, want) {
+		a.Errorf("%s: got %q, want %q", command, out, want)
+	}
+}
+
+// writeQuota sets the job's credits to a Go expression, in a package that the job imports.
+func (a account) writeQuota(credits string) {
+	a.Helper()
+	a.writeFile("quota/quota.go", "package quota\n\nconst Credits = "+credits)
+}
+
 func (a account) editFile(name, from, to string) {
 	a.Helper()
-	a.writeFile(name, strings.ReplaceAll(read(a.T, a.dir, name), from, to))
+	text := read(a.T, a.dir, name)
+	if !strings.Contains(text, from) {
+		a.Fatalf("%s does not contain %q", name, from)
+	}
+
+	a.writeFile(name, strings.ReplaceAll(text, from, to))
 }
 
 // wantExecutableByAll checks the mode of the deployed executable. Unlike the emulator, Lambda runs it
