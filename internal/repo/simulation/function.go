@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 const (
@@ -77,6 +78,10 @@ type Function struct {
 	FailAt          int                 // an index within a due time's items
 	BadItem         func(item int) bool // selects the items that the handler skips
 	Crashes         bool                // the function fails during init, so it leaves no record
+
+	// compiled has the settings in the code of a stack's job. Unlike the manifest, it has no computed
+	// ExpectedInterval, which would shorten the job's first interval.
+	compiled job.Spec
 
 	upstream string
 	dues     []Due
