@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,16 +58,20 @@ func goSource(code *schema.Wrapped, logicalID string) string {
 	return fallback
 }
 
-// isMainPackage reports whether a directory has a file of package main. It ignores build constraints,
-// because the function's build tags are unknown.
+var toolTag = regexp.MustCompile(`(?m)^//go:build (ignore|tools|mage)\b`)
+
+// isMainPackage reports whether a directory has a file of package main. The function's build tags are
+// unknown, so it skips only the files with a tag that is customary for tools.
 func isMainPackage(dir string) bool {
 	entries, _ := os.ReadDir(dir) // an unreadable directory has no package
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
 		if filepath.Ext(entry.Name()) != ".go" {
 			return false
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, entry.Name()), nil, parser.PackageClauseOnly)
-		return err == nil && file.Name.Name == "main"
+
+		source := readAll(filepath.Join(dir, entry.Name()))
+		file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.PackageClauseOnly)
+		return err == nil && file.Name.Name == "main" && !toolTag.MatchString(source)
 	})
 }
 
@@ -89,6 +94,7 @@ func recipePaths(makefile, target string) (paths []string) {
 // commandPaths returns the relative paths in one line of a recipe. It follows cd, as in `cd report && go build`.
 func commandPaths(line string) (paths []string) {
 	const notRelative = "-$/" // a flag, a variable or an absolute path
+	line, _, _ = strings.Cut(line, "#")
 	builds := strings.Contains(line, " build")
 
 	var dir, previous string
@@ -96,6 +102,7 @@ func commandPaths(line string) (paths []string) {
 		word = strings.Trim(word, `"';@()`)
 		isRelative := !strings.ContainsAny(word[:min(len(word), 1)], notRelative)
 		switch {
+		case previous == "run", previous == "generate": // a tool, and not the function
 		case isRelative && builds && previous == "cd" && dir == "":
 			dir = word
 		case isRelative && strings.Contains(word, "/"):

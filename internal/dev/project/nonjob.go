@@ -87,10 +87,13 @@ func (in *input) functionSettings(dir string) (settings schema.JobSettings, note
 func functionsFor(dir string, all []schema.Function) (built, unlocated []schema.Function) {
 	for _, f := range all {
 		source := goSource(f.Code, f.ID)
+		isCDKCopy := strings.HasPrefix(filepath.Base(f.Code.Code), "asset.") // it can include the source files
+		packageUnknown := isCDKCopy || !isMainPackage(source) || mayBuildSubpackage(f.Code, source, dir)
+
 		switch {
 		case sameFile(source, dir):
 			built = append(built, f)
-		case mayBeGo(f.Code.Runtime) && (!isMainPackage(source) || mayBuildSubpackage(f.Code, source, dir)):
+		case mayBeGo(f.Code.Runtime) && packageUnknown:
 			// Templates for several stages define the same function. The last template takes precedence.
 			unlocated = slices.DeleteFunc(unlocated, func(earlier schema.Function) bool { return earlier.ID == f.ID })
 			unlocated = append(unlocated, f)

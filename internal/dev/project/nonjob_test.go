@@ -264,6 +264,8 @@ func TestNonJobGetsOnlyItsOwnTable(t *testing.T) {
 		"recipe":                       {[]string{users + orders("Place", "CodeUri: .") + makefile}, "Orders", false},
 		"recipe with cd":               {[]string{users + orders("Enter", "CodeUri: orders") + makefile}, "Orders", false},
 		"recipe with cd and a path":    {[]string{users + orders("Enter", "CodeUri: .") + makefile}, "Orders", false},
+		"recipe with a generator":      {[]string{users + orders("Generate", "CodeUri: .") + makefile}, "Orders", false},
+		"name, CDK asset with source":  {[]string{mail + orders("Create", "CodeUri: cdk.out/asset.1f")}, "Orders", true},
 		"same ID in two templates":     {[]string{orders("Create", "CodeUri: orders/create"), users}, "Orders", false},
 		"same template twice":          {[]string{users + place, users + place}, "Orders", false},
 		"name, unknown recipe":         {[]string{mail + orders("Create", "CodeUri: .") + makefile}, "Orders", true},
@@ -284,8 +286,11 @@ func TestNonJobGetsOnlyItsOwnTable(t *testing.T) {
 				"shop.go":               "package shop",
 				"users/create/main.go":  "package main",
 				"orders/create/main.go": "package main",
-				"Makefile":              "build-Place:\n\tgo vet ./ && go build ./orders/create\nbuild-Enter:\n\tcd orders && go build ./create\n",
-				"orders/Makefile":       "build-Enter:\n\tcd create && go build -o $(ARTIFACTS_DIR)/bootstrap\n",
+				"Makefile": "build-Place:\n\tgo vet ./ && go build ./orders/create\nbuild-Enter:\n\tcd orders && go build ./create\n" +
+					"build-Generate:\n\t# go build ./users/create\n\tgo run ./orders\n\tgo build ./orders/create\n",
+				"tools.go":                 "//go:build tools\n\npackage main",
+				"cdk.out/asset.1f/main.go": "package main",
+				"orders/Makefile":          "build-Enter:\n\tcd create && go build -o $(ARTIFACTS_DIR)/bootstrap\n",
 			}
 			var o Options
 			for i, resources := range test.templates {
