@@ -139,6 +139,15 @@ var latestFailureCases = map[string]struct {
 		},
 		reason: why.DeadLetter, quote: "UTC). Lambda reported: NEW.", log: "tail all since 01:05",
 	},
+	"rerun of another tick is rejected": {
+		given: func(f *failures) {
+			f.fail(0, "a", "NEW")
+			f.failManualStart(5, "a partitioned tick is unfinished")
+			f.FailedRequest.Tick = f.State.Tick
+			f.FailedRequest.Outcome = "failed"
+		},
+		reason: why.Failed, quote: ": NEW.", log: "tail stream 01:00",
+	},
 	"run of an undelivered tick fails": {
 		given: func(f *failures) {
 			f.Letter = &why.Letter{Tick: tick2AM, Undelivered: true, Error: "no permission"}
