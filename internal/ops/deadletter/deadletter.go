@@ -74,8 +74,9 @@ func readQueue(ctx context.Context, c connect.Connection, url string, visit func
 	receive := func() (found bool, err error) {
 		out, err := client.ReceiveMessage(reading, &sqs.ReceiveMessageInput{
 			QueueUrl: &url, MaxNumberOfMessages: batchSize, VisibilityTimeout: int32(visibilityTimeout / time.Second),
-			WaitTimeSeconds:       1, // Long polling queries all SQS servers.
-			MessageAttributeNames: []string{"All"},
+			WaitTimeSeconds:             1, // Long polling queries all SQS servers.
+			MessageAttributeNames:       []string{"All"},
+			MessageSystemAttributeNames: []types.MessageSystemAttributeName{types.MessageSystemAttributeNameSentTimestamp},
 		})
 		if err != nil {
 			return false, err
@@ -145,12 +146,18 @@ func failedLetter(m types.Message) why.Letter {
 	if err := json.Unmarshal([]byte(aws.ToString(m.Body)), &record); err != nil {
 		return why.Letter{Error: fmt.Sprintf("invalid message: %v", err)}
 	}
+
+	sent, err := strconv.ParseInt(m.Attributes[string(types.MessageSystemAttributeNameSentTimestamp)], 10, 64)
+	if err == nil && record.Timestamp.IsZero() { // some emulators omit the record's time
+		record.Timestamp = time.UnixMilli(sent)
+	}
+
 	request := record.RequestContext
-	_, message := invocation.OutcomeOf(record.ResponsePayload.ErrorMessage)
+	outcome, message := invocation.OutcomeOf(record.ResponsePayload.ErrorMessage)
 	tick := invocation.TickOf(record.RequestPayload)
 	return why.Letter{
 		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Attempts: request.ApproximateInvokeCount,
-		Error: errtext.Mask(message), RequestID: request.RequestID, At: record.Timestamp,
+		Outcome: outcome, Error: errtext.Mask(message), RequestID: request.RequestID, At: record.Timestamp,
 	}
 }
 

@@ -24,7 +24,7 @@ func TestParseDeadLetters(t *testing.T) {
 		"failed": {
 			failedLetter,
 			types.Message{Body: aws.String(`{"version":"1.0","timestamp":"2026-12-17T01:04:00Z","requestContext":{"requestId":"r","functionArn":"a","condition":"RetriesExhausted","approximateInvokeCount":3},"requestPayload":{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"},"responseContext":{"statusCode":200,"functionError":"Unhandled"},"responsePayload":{"errorMessage":"singleton: job \"report\" tick 2026-12-17T01:00:00Z: failed: disk full","errorType":"OutcomeError"}}`)},
-			why.Letter{Tick: tick, Scheduled: true, Condition: "RetriesExhausted", Attempts: 3, Error: "disk full", RequestID: "r", At: tick.Add(4 * time.Minute)},
+			why.Letter{Tick: tick, Scheduled: true, Condition: "RetriesExhausted", Attempts: 3, Outcome: "failed", Error: "disk full", RequestID: "r", At: tick.Add(4 * time.Minute)},
 		},
 		"undelivered": {
 			undeliveredLetter,
@@ -45,6 +45,13 @@ func TestParseDeadLetters(t *testing.T) {
 	}
 	if got := failedLetter(types.Message{Body: aws.String("no JSON")}); !got.Tick.IsZero() || got.Error == "" {
 		t.Errorf("unrelated message: %+v", got)
+	}
+}
+
+func TestUndatedRecordGetsTimeOfMessage(t *testing.T) {
+	got := failedLetter(types.Message{Body: new(`{}`), Attributes: map[string]string{"SentTimestamp": "1798919590873"}})
+	if got.At.UnixMilli() != 1798919590873 {
+		t.Errorf("got %v", got.At)
 	}
 }
 

@@ -27,9 +27,10 @@ type attempt struct {
 	lastSeen time.Time // its end, or else its last heartbeat or its start
 	stream   string    // "" if unknown
 	errors   []string  // the known copies of its error, the best first
+	outcome  string    // "" if unknown
 	failed   bool
 	recorded bool // the function recorded a run, so it did start
-	ended    bool // the run also recorded its result
+	held     bool // the run still holds the lock
 	retrying bool // another run is in progress
 }
 
@@ -64,7 +65,7 @@ func latestFailure(f *Facts) *attempt {
 
 	if letter := letterAfter(f, latest); letter != nil {
 		began := slices.MaxFunc([]time.Time{letter.Tick, latest.lastSeen}, time.Time.Compare) // a letter has no start time
-		latest = attempt{tick: letter.Tick, began: began, lastSeen: letter.At, errors: []string{letter.Error}, failed: true}
+		latest = attempt{tick: letter.Tick, began: began, lastSeen: letter.At, errors: []string{letter.Error}, outcome: letter.Outcome, failed: true}
 	}
 	if r := f.FailedRequest; r != nil && !r.At.Before(latest.lastSeen) {
 		rejected := singleton.Outcome(r.Outcome).Err() && !r.Tick.Equal(latest.tick) // as a rerun is during an unfinished tick
@@ -84,10 +85,14 @@ func latestFailure(f *Facts) *attempt {
 
 // tickAttempt returns the tick's most relevant run, or the zero attempt.
 func tickAttempt(f *Facts) attempt {
-	if run := f.mostRelevantRun(); run != nil {
-		return runAttempt(f, f.State, recordOf(run))
+	run := f.mostRelevantRun()
+	switch {
+	case run == nil:
+		return attempt{}
+	case f.State.Run != nil && IsEventOf(run, f.State.Run):
+		return runAttempt(f, f.State, f.State.Run)
 	}
-	return attempt{}
+	return runAttempt(f, f.State, recordOf(run))
 }
 
 // lockAttempt returns the last run that has ended or died, of the job or of its worst partition, or the zero attempt.
@@ -116,24 +121,26 @@ func runAttempt(f *Facts, lock control.State, r *control.Record) attempt {
 		logged = recordOf(f.Runs[i])
 	}
 
-	outcome := singleton.Outcome(r.Outcome)
+	outcome := singleton.Outcome(cmp.Or(r.Outcome, logged.Outcome)) // if the handler hangs, only the history has its result
 	a := attempt{
 		tick: r.Tick, began: r.Started, lastSeen: cmp.Or(r.Ended, r.Started), stream: cmp.Or(r.LogStream, logged.LogStream),
-		failed: r.Ended.IsZero() || outcome.Err() || outcome == health.Released, recorded: true, ended: !r.Ended.IsZero(),
+		outcome: string(outcome), failed: r.Ended.IsZero() || outcome.Err() || outcome == health.Released, recorded: true,
 	}
 	if outcome.Err() {
 		a.errors = []string{f.errorOf(r), logged.Err, r.Err}
 	}
-	if lock.Run != nil && lock.Run.RequestID == r.RequestID && r != lock.Prev && r.Ended.IsZero() { // r holds the lock
+	if r == lock.Run {
+		a.held = true
 		a.lastSeen = cmp.Or(lock.Renewed, r.Started)
 		a.failed = f.Dead || health.LastRunFailed(lock, f.Now)
-		a.errors = []string{f.DeadError}
+		a.errors = append(a.errors, f.DeadError)
 	}
 
 	for _, letter := range f.Letters {
 		mayBeRetry := letter.Attempts > 1 && letter.At.Sub(a.lastSeen) >= minRetryDelay // retries share a request ID
 		if letter.RequestID == r.RequestID && !letter.At.Before(r.Started) && !mayBeRetry {
 			a.errors = append(a.errors, letter.Error)
+			a.outcome = cmp.Or(a.outcome, letter.Outcome)
 		}
 	}
 	a.errors = slices.DeleteFunc(a.errors, func(text string) bool { return text == "" })
@@ -179,10 +186,14 @@ func latestCause(f *Facts, s story, notes []string) string {
 	}
 
 	cause := cut.Middle(quote(failure.errors[0]), maxCause)
+	if Reason(failure.outcome) == OutOfTime && !strings.Contains(cause, "out of time") {
+		cause = "out of time: " + cause
+	}
+
 	switch {
 	case !failure.recorded:
 		return " An invocation failed at " + f.words.Time(failure.lastSeen) + ". Lambda reported: " + cause + "."
-	case s.lead.reason == DeadHolder && !failure.ended:
+	case s.lead.reason == DeadHolder && failure.held:
 		return " Lambda reported: " + cause + "."
 	case failure.retrying || failure.lastSeen.Before(f.Tick):
 		return " An earlier run, which started at " + f.words.Time(failure.began) + ", failed: " + cause + "."

@@ -93,6 +93,13 @@ var latestFailureCases = map[string]struct {
 		},
 		reason: why.DeadHolder, quote: "ago. Lambda reported: NEW.", log: "tail all since 01:00",
 	},
+	"handler outlasts its timeout": {
+		given: func(f *failures) {
+			f.publish(0, "a", "out_of_time", "NEW")
+			f.crash(0, "a")
+		},
+		reason: why.DeadHolder, quote: "ago. Lambda reported: out of time: NEW.", log: "tail stream 01:00",
+	},
 	"crash of a manual run": {
 		given: func(f *failures) {
 			f.deadLetter(0, "a", 1, "OLD")

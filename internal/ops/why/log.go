@@ -104,7 +104,7 @@ func failedStart(f *Facts, s story, advice Step) (_ time.Time, found bool) {
 
 	unfinished := health.LongTickUnfinished(f.State) && f.Tick.Equal(f.State.Chain.Tick)
 	expected := f.Due || unfinished // the observer can choose a tick that no schedule has
-	notStarted := s.tick.reason == JustDue && !f.State.Held()
+	notStarted := (s.tick.reason == JustDue && !f.State.Held()) || (s.tick.reason == NoTrace && unfinished)
 	needsRun := advice.Command.effect == runs || notStarted || (f.Health.Failure != "" && f.afterCompletedTick())
 	logIrrelevant := slices.Contains([]Reason{Completed, Disabled}, s.tick.reason) || (f.superseded() && f.CatchesUp())
 	return f.Tick, expected && len(f.Runs) == 0 && needsRun && !logIrrelevant
