@@ -91,27 +91,51 @@ func recipePaths(makefile, target string) (paths []string) {
 	return paths
 }
 
-// commandPaths returns the relative paths in one line of a recipe. It follows cd, as in `cd report && go build`.
-func commandPaths(line string) (paths []string) {
-	const notRelative = "-$/" // a flag, a variable or an absolute path
-	line, _, _ = strings.Cut(line, "#")
-	builds := strings.Contains(line, " build")
+var toolCommand = regexp.MustCompile(`\b(go|npm) (run|generate)\b`)
 
-	var dir, previous string
-	for word := range strings.FieldsSeq(line) {
-		word = strings.Trim(word, `"';@()`)
-		isRelative := !strings.ContainsAny(word[:min(len(word), 1)], notRelative)
-		switch {
-		case previous == "run", previous == "generate": // a tool, and not the function
-		case isRelative && builds && previous == "cd" && dir == "":
-			dir = word
-		case isRelative && strings.Contains(word, "/"):
+// commandPaths returns the relative paths in one line of a recipe. It follows cd, as in `cd report && go build`,
+// and skips the commands that run a tool.
+func commandPaths(line string) (paths []string) {
+	line, _, _ = strings.Cut(line, "#")
+
+	dir := "."
+	for command := range strings.SplitSeq(strings.ReplaceAll(line, "&&", ";"), ";") {
+		words := relativeWords(command)
+		if len(words) == 2 && words[0] == "cd" {
+			dir = filepath.Join(dir, words[1])
+			continue
+		}
+
+		if !toolCommand.MatchString(command) {
+			paths = append(paths, packagePaths(dir, words)...)
+		}
+		if strings.Count(command, ")") > strings.Count(command, "(") { // a subshell ends
+			dir = "."
+		}
+	}
+	return paths
+}
+
+// relativeWords returns the words of a command, except for flags, variables and absolute paths.
+func relativeWords(command string) (words []string) {
+	for word := range strings.FieldsSeq(command) {
+		word = strings.Trim(word, `"'@()`)
+		if word != "" && !strings.ContainsAny(word[:1], "-$/") {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// packagePaths returns the paths among the words of a command that runs in dir, and then dir if it may be the package.
+func packagePaths(dir string, words []string) (paths []string) {
+	for _, word := range words {
+		if strings.Contains(word, "/") {
 			paths = append(paths, filepath.Join(dir, word))
 		}
-		previous = word
 	}
 
-	if dir != "" {
+	if strings.Contains(dir, "/") || (dir != "." && slices.Contains(words, "build")) {
 		paths = append(paths, dir)
 	}
 	return paths
