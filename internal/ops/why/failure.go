@@ -54,7 +54,7 @@ func latestFailure(f *Facts) *attempt {
 		if !failedWithoutLock || !f.afterCompletedTick() || len(f.State.Partitions) > 0 {
 			latest = last
 		}
-	} else if completed(f) != nil {
+	} else if completed(f) != nil && !latest.held && f.FailedRequest == nil { // no rerun has crashed or failed to start
 		return nil
 	}
 
@@ -68,7 +68,7 @@ func latestFailure(f *Facts) *attempt {
 		latest = attempt{tick: letter.Tick, began: began, lastSeen: letter.At, errors: []string{letter.Error}, outcome: letter.Outcome, failed: true}
 	}
 	if r := f.FailedRequest; r != nil && !r.At.Before(latest.lastSeen) {
-		rejected := singleton.Outcome(r.Outcome).Err() && !r.Tick.Equal(latest.tick) // as a rerun is during an unfinished tick
+		rejected := Reason(r.Outcome) == Failed && !r.Tick.Equal(latest.tick) // as a rerun is during an unfinished tick
 		if !rejected || !latest.failed {
 			latest = attempt{tick: r.Tick, began: r.At, lastSeen: r.At, errors: []string{cmp.Or(r.Error, r.Outcome)}, failed: true}
 		}

@@ -242,6 +242,18 @@ func TestCompletedTickQuotesNoErrorOfDuplicate(t *testing.T) {
 	}
 }
 
+func TestPastTickShowsLogOfRerunThatCannotStart(t *testing.T) {
+	f := newFailures()
+	f.Latest = false
+	f.State.Tick = tick2AM
+	f.publish(0, "a", "completed", "")
+	f.failManualStart(5, "exit status 1")
+
+	if got := printed(f.Facts); !strings.Contains(got, "tail all since 01:05") || strings.Contains(got, "tail stream") {
+		t.Errorf("got %s, want only the rerun's log", got)
+	}
+}
+
 func TestCrashCauseIsSafeToPrint(t *testing.T) {
 	half := strings.Repeat("a", 498)
 	for message, want := range map[string]string{
