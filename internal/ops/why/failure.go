@@ -79,7 +79,8 @@ func latestFailure(f *Facts) *attempt {
 	}
 
 	lock := health.Worst(f.State, f.Now).State
-	latest.retrying = f.asksAboutPresent() && lock.Held() && !f.Dead && !health.LastRunFailed(lock, f.Now)
+	running := lock.Held() && !f.Dead && !health.LastRunFailed(lock, f.Now)
+	latest.retrying = running && !latest.held && f.asksAboutPresent()
 	return &latest
 }
 
@@ -132,7 +133,7 @@ func runAttempt(f *Facts, lock control.State, r *control.Record) attempt {
 	if r == lock.Run {
 		a.held = true
 		a.lastSeen = cmp.Or(lock.Renewed, r.Started)
-		a.failed = f.Dead || health.LastRunFailed(lock, f.Now)
+		a.failed = outcome.Err() || f.Dead || health.LastRunFailed(lock, f.Now)
 		a.errors = append(a.errors, f.DeadError)
 	}
 

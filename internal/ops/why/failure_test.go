@@ -100,6 +100,14 @@ var latestFailureCases = map[string]struct {
 		},
 		reason: why.DeadHolder, quote: "ago. Lambda reported: out of time: NEW.", log: "tail stream 01:00",
 	},
+	"timeout before a heartbeat is missed": {
+		given: func(f *failures) {
+			f.publish(0, "a", "out_of_time", "NEW")
+			f.crash(0, "a")
+			f.State.Renewed = now
+		},
+		reason: why.Running, quote: "UTC) failed: out of time: NEW.", log: "tail stream 01:00",
+	},
 	"crash of a manual run": {
 		given: func(f *failures) {
 			f.deadLetter(0, "a", 1, "OLD")
