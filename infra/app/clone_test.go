@@ -29,7 +29,7 @@ func usersFunctions() (names []string) {
 var sampleConstruct = regexp.MustCompile(`^(` +
 	`Locks|Bus|Observer|Monitoring|Alarms|AlarmTopic|Manifest|CheckRole|CheckRoleArn|` +
 	`Orders|Reports|order-sweeper|nightly-report|cache-refresh|job\d+|` +
-	`Exports|(mail-digest|orders-export)(-logs|-function)?|SolotickWrapper-\w+` +
+	`Exports|(mail-digest|orders-export)(-logs|-function)?|SolotickWrapper-\w+|SolotickTriggerSearch` +
 	`)$`)
 
 // removeUsersConstructs removes the constructs that are not samples, and returns their IDs.
