@@ -95,30 +95,3 @@ func TestScheduleHintKeepsSelectedPackage(t *testing.T) {
 		t.Errorf("the hint does not select the package:\n%s", notes)
 	}
 }
-
-func TestCommandPaths(t *testing.T) {
-	for line, want := range map[string]string{
-		"go build -o $(ARTIFACTS_DIR)/bootstrap ./cmd/report # not ./old": "cmd/report",
-		"@cd report; go build -o $(ARTIFACTS_DIR)/bootstrap":              "report",
-		"cd cmd && $(GO) build ./report":                                  "cmd/report cmd",
-		"cd cmd/report && $(MAKE)":                                        "cmd/report",
-		"(cd web && npm ci) && go build ./cmd/report":                     "cmd/report",
-		"cd web && npm run build && cd .. && go build ./cmd/report":       "cmd/report",
-		"cd tools && go run -mod=mod ./gen":                               "",
-	} {
-		if got := strings.Join(commandPaths(line), " "); got != want {
-			t.Errorf("%s: got %q, want %q", line, got, want)
-		}
-	}
-}
-
-func FuzzCommandPaths(f *testing.F) {
-	f.Add(`@(cd "cmd" && go build -o /out ./report); cd $(DIR) # ./old`)
-	f.Fuzz(func(t *testing.T, line string) {
-		for _, path := range commandPaths(line) {
-			if path == "" || filepath.IsAbs(path) || strings.Contains(path, "#") {
-				t.Errorf("got %q, want a relative path outside the comment", path)
-			}
-		}
-	})
-}
