@@ -50,6 +50,10 @@ func TestMain(m *testing.M) {
 		if _, err := db.Scan(ctx, &dynamodb.ScanInput{TableName: &stock}); err != nil {
 			return err
 		}
+		if os.Getenv("NO_WORK") != "" {
+			return nil
+		}
+
 		for i := range 3 {
 			err := run.Write(ctx, types.TransactWriteItem{Update: &types.Update{
 				TableName: &stock, Key: map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: fmt.Sprint("item-", i)}},
@@ -136,6 +140,24 @@ func TestTourCompletes(t *testing.T) {
 	}
 	if n := p.Board.Since(0).Counts.Rejected; n != 1 {
 		t.Errorf("%d stale writes were rejected", n)
+	}
+}
+
+func TestTourExplainsRunWithoutWrite(t *testing.T) {
+	for _, c := range []struct{ variable, value, want string }{
+		{"NO_WORK", "1", "(completed) without a fenced write; check that the job has work to do"},
+		{"STOCK_TABLE", "absent", "(failed) without a fenced write"},
+	} {
+		t.Run(c.variable, func(t *testing.T) {
+			o := stockOptions(t)
+			o.Functions[0].Env[c.variable] = c.value
+			p, ctx := mustOpen(t, o)
+
+			err := p.runTour(ctx, spec.Name, func(int) {})
+			if err == nil || !strings.HasSuffix(err.Error(), c.want) {
+				t.Errorf("got %v, want an error that ends with %q", err, c.want)
+			}
+		})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 const (
@@ -130,8 +131,10 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	}()
 	ended, err := p.Board.Await(waiting, func(r board.Run) bool { return r.ID == run.ID && r.Ended != 0 })
 	switch {
+	case err == nil && ended.Outcome == string(singleton.Completed):
+		return run, errors.New("the run ended (completed) without a fenced write; check that the job has work to do")
 	case err == nil:
-		return run, fmt.Errorf("the run ended (%s) without a fenced write; check that the job has work to do", ended.Outcome)
+		return run, fmt.Errorf("the run ended (%s) without a fenced write", ended.Outcome)
 	case ctx.Err() != nil:
 		return run, fmt.Errorf("the run sent no fenced write: %w", context.Cause(ctx))
 	}
