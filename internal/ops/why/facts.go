@@ -212,6 +212,9 @@ func (f *Facts) failureClosed() bool {
 // rerunUnfinished reports whether a forced rerun is running, or waits for an operator to resume it.
 func (f *Facts) rerunUnfinished() bool { return f.State.Rerun != nil && !f.State.Rerun.Done }
 
+// RerunsTick reports whether the tick has an unfinished forced rerun.
+func (f *Facts) RerunsTick() bool { return f.rerunUnfinished() && f.State.Rerun.Tick.Equal(f.Tick) }
+
 // holderDied reports whether the run that holds the lock is known to have died (f.Dead), or has missed a
 // heartbeat. It is false if the lock is free.
 func (f *Facts) holderDied() bool {

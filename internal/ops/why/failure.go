@@ -48,13 +48,10 @@ func (a *attempt) outdates(letter *Letter) bool {
 // tick, only the invocations of that tick count.
 func latestFailure(f *Facts) *attempt {
 	latest := tickAttempt(f)
+	rerunOpen := latest.held || f.FailedRequest != nil || f.RerunsTick()
 	if f.asksAboutPresent() {
-		last := lockAttempt(f)
-		failedWithoutLock := len(latest.errors) > 0 && latest.began.After(last.lastSeen)
-		if !failedWithoutLock || !f.afterCompletedTick() || len(f.State.Partitions) > 0 {
-			latest = last
-		}
-	} else if completed(f) != nil && !latest.held && f.FailedRequest == nil { // no rerun has crashed or failed to start
+		latest = presentAttempt(f, latest)
+	} else if completed(f) != nil && !rerunOpen {
 		return nil
 	}
 
@@ -82,6 +79,19 @@ func latestFailure(f *Facts) *attempt {
 	running := lock.Held() && !f.Dead && !health.LastRunFailed(lock, f.Now)
 	latest.retrying = running && !latest.held && f.asksAboutPresent()
 	return &latest
+}
+
+// presentAttempt returns the lock's last run, unless the given run of the tick says more about the job's state.
+func presentAttempt(f *Facts, ofTick attempt) attempt {
+	last := lockAttempt(f)
+	failedWithoutLock := len(ofTick.errors) > 0 && ofTick.began.After(last.lastSeen)
+	switch {
+	case failedWithoutLock && f.afterCompletedTick() && len(f.State.Partitions) == 0:
+		return ofTick
+	case f.RerunsTick() && !last.failed: // another tick's success does not finish the rerun
+		return ofTick
+	}
+	return last
 }
 
 // tickAttempt returns the tick's most relevant run, or the zero attempt.

@@ -237,6 +237,15 @@ func TestRunningRetryIsDistinguishedFromFailedRun(t *testing.T) {
 	}
 }
 
+func TestTimedOutHolderIsNotAwaited(t *testing.T) {
+	f := newFailures()
+	latestFailureCases["timeout before a heartbeat is missed"].given(f)
+
+	if got := printed(f.Facts); strings.Contains(got, "still running") || !strings.Contains(got, "Fix the cause") {
+		t.Errorf("got %s, want advice for a failed run", got)
+	}
+}
+
 func TestCompletedTickQuotesNoErrorOfDuplicate(t *testing.T) {
 	for _, latest := range []bool{true, false} {
 		f := newFailures()

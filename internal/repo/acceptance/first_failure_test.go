@@ -139,6 +139,46 @@ func TestFirstFailureFollowedByFailedStarts(t *testing.T) {
 	inShop(t, "after", afterReport, test)
 }
 
+// A long job's new tick replaces the failed tick as soon as it arrives, but must then wait for the dead run's lease.
+func TestFirstFailureIsNotAttributedToNextTick(t *testing.T) {
+	spec := job.Spec{Name: "report", Schedule: "cron(0/2 * * * ? *)", FinishWithin: time.Hour}
+	inShop(t, "long", spec, func(s *shop) {
+		s.Until(nightMinute(-1))
+		s.deploy(fatalHandler.handler)
+		time.Sleep(time.Until(nightMinute(2)))
+
+		s.deploy(s.succeed)
+		time.Sleep(job.DefaultLease / 2)
+		s.wantDiagnosis(`earlier tick 2000-01-03 02:00 UTC has died.*` + fatalHandler.cause)
+
+		s.Until(nightMinute(3))
+		s.wantHandledUpTo(nightMinute(2))
+	})
+}
+
+// After the next run, the lock item no longer has the rerun's record.
+func TestFirstFailureOfRerunOutlastsNextRun(t *testing.T) {
+	const tick = "2000-01-03T02:00:00Z"
+	for _, f := range []everydayFailure{missingTable, fatalHandler} {
+		inShop(t, f.name, shortReport, func(s *shop) {
+			s.Until(nightMinute(5))
+			s.deploy(f.handler)
+			s.Want(exitFailed, stackFlag+"run report --force --tick "+tick)
+
+			s.Pass(5 * time.Minute)
+			s.deploy(s.succeed)
+			s.Want(exitOK, stackFlag+"run report --tick now")
+
+			for _, command := range []string{"why report", "why report --at " + tick} {
+				why := s.output(command)
+				s.wantMatch(command, why, f.cause)
+				s.wantMatch(command, why, `logs tail.*--close`)
+				s.wantLogOf(s.latestFailure(), why)
+			}
+		})
+	}
+}
+
 func TestFirstFailureMasksSecrets(t *testing.T) {
 	for _, f := range []everydayFailure{
 		{name: "error", handler: handlerReturning(errWithPassword)},
