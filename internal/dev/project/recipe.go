@@ -8,10 +8,13 @@ import (
 )
 
 var (
-	buildCommand  = regexp.MustCompile(`(\bgo|\$[({]GO\w*[)}])\s+build\b`)
-	toolCommand   = regexp.MustCompile(`\s(run|generate)(\s|$)`)
-	directoryFlag = regexp.MustCompile(`\s-C[ =]\s*([\w.]\S*)`)
-	substitution  = regexp.MustCompile("(\\$\\$\\(|\\$\\(shell )[^()]*\\)|`[^`]*`")
+	buildCommand  = regexp.MustCompile(`(\bgo|\$[({]GO\w*[)}])\s+build\b|\$[({]GO_?BUILD[)}]`)
+	toolCommand   = regexp.MustCompile(`(\bgo|\bnpm|\$[({]GO\w*[)}])\s+(run|generate)\b`)
+	cdCommand     = regexp.MustCompile(`^[\s@({+-]*(?:cd|pushd)\s+["']?([^\s"')]+)`)
+	directoryFlag = regexp.MustCompile(`\s-C[ =]\s*([\w.][^\s)]*)`)
+	shellVariable = regexp.MustCompile(`[\s/]\$\$\w`)
+	// computedValue matches a value that a command prints, as in version=$(shell git describe).
+	computedValue = regexp.MustCompile(`=\$(\$\(|\(shell )([^()]|\([^()]*\))*\)` + "|=`[^`]*`")
 )
 
 // recipeCommand is one shell command in a make target's recipe.
@@ -21,14 +24,14 @@ type recipeCommand struct {
 }
 
 // recipePaths returns the paths in a make target's recipe that may name a package or its files. If the recipe
-// has a `go build`, no other command counts. Otherwise a script or a variable may hide the build.
+// has a `go build` without shell variables, only builds count. Otherwise a script or a loop may name the package.
 func recipePaths(makefile, target string) (paths []string) {
 	var commands []recipeCommand
 	for _, script := range recipeScripts(makefile, target) {
 		commands = append(commands, splitCommands(script)...)
 	}
 
-	hasBuild := slices.ContainsFunc(commands, recipeCommand.builds)
+	hasBuild := slices.ContainsFunc(commands, func(c recipeCommand) bool { return c.builds() && !shellVariable.MatchString(c.text) })
 	for _, c := range commands {
 		mayHideBuild := !hasBuild && !toolCommand.MatchString(c.text)
 		if c.builds() || mayHideBuild {
@@ -61,20 +64,23 @@ func recipeScripts(makefile, target string) (scripts []string) {
 	return scripts
 }
 
-// splitCommands returns the commands of a script. It follows cd and -C, unless the directory is a variable.
+// splitCommands returns the commands of a script. It follows cd, pushd and -C.
 func splitCommands(script string) (commands []recipeCommand) {
-	script = substitution.ReplaceAllLiteralString(script, "$OUTPUT")
+	script = computedValue.ReplaceAllLiteralString(script, "=")
 
 	dir, previous := ".", "."
 	for text := range strings.SplitSeq(strings.ReplaceAll(script, "&&", ";"), ";") {
-		words := relativeWords(text)
+		cd := cdCommand.FindStringSubmatch(text)
 		flag := directoryFlag.FindStringSubmatch(text)
 		switch {
-		case strings.TrimSpace(text) == "cd -":
+		case cd != nil && cd[1] == "-", strings.HasPrefix(strings.TrimSpace(text), "popd"):
 			dir, previous = previous, dir
-		case len(words) == 2 && words[0] == "cd":
+		case cd != nil && strings.ContainsAny(cd[1][:1], "$/"): // usually $(CURDIR)
 			previous = dir
-			dir = filepath.Join(dir, words[1])
+			dir = "."
+		case cd != nil:
+			previous = dir
+			dir = filepath.Join(dir, cd[1])
 		case flag != nil:
 			commands = append(commands, recipeCommand{filepath.Join(dir, flag[1]), strings.Replace(text, flag[0], "", 1)})
 		default:

@@ -23,8 +23,18 @@ func TestRecipePaths(t *testing.T) {
 		{"mkdir -p build\ncd cmd/report && $(GOBUILD) -o bootstrap", "cmd/report"},
 		{"cd svc && \\\ngo build ./cmd/report", "svc/cmd/report svc"},
 		{"go build -C svc ./cmd/report", "svc/cmd/report svc"},
+		{"(go build -C cmd/report)", "cmd/report"},
 		{"go -C svc build ./cmd/report", "svc/cmd/report svc"},
 		{`go build -ldflags "-X main.v=$$(go run ./version)" ./cmd/report`, "cmd/report"},
+		{"cd cmd/report || exit 1; go build", "cmd/report"},
+		{"pushd cmd/report && go build && popd", "cmd/report"},
+		{"{ cd cmd/report >/dev/null; go build; }", "cmd/report"},
+		{"make -C cmd/report generate build", "cmd/report"},
+		{"docker run builder sh build.sh ./cmd/report", "cmd/report"},
+		{`go build -ldflags "-X main.v=$(shell cd $(ROOT) && git describe)" ./cmd/report`, "cmd/report"},
+		{`go build $(shell find cmd/report -name "*.go")`, "cmd/report"},
+		{"$(GOBUILD) ./cmd/report\ngo build ./cmd/extension", "cmd/report cmd/extension"},
+		{"for d in cmd/report; do go build ./$$d; done", "cmd/report $$d"},
 		{"cd tools && go run -mod=mod ./gen", ""},
 		{"$(GO) run ./cmd/other\n$(GOBUILD) ./cmd/report", "cmd/report"},
 		{"cd cmd/other && cp config.json $(ARTIFACTS_DIR)\ngo build $(PACKAGE)", ""},
@@ -46,6 +56,7 @@ func TestOtherCommandsDoNotChangeRecipesPackage(t *testing.T) {
 	others := []string{
 		"$(GO) run ./cmd/other", "go vet ./cmd/other", "cp -r cmd/other $(ARTIFACTS_DIR)", "$(MAKE) -C cmd/other build",
 		"(cd web && npm ci)", "cd web && npm run build && cd ..", "cd cmd/other && cp config.json /out && cd -",
+		"cd web && npm ci && cd $(CURDIR)", "pushd web && npm ci && popd >/dev/null",
 	}
 	separators := []string{"\n", " && ", "; ", " && \\\n"}
 
