@@ -272,12 +272,13 @@ func (f *Facts) completedRun() (_ events.RunEnded, found bool) {
 }
 
 // mostRelevantRun returns the tick's newest run, or nil if it has no runs. It returns a
-// duplicate or superseded delivery only if there is no other run.
+// duplicate or superseded delivery, or a rejection that no longer applies, only if there is no other run.
 func (f *Facts) mostRelevantRun() (fallback events.Detail) {
 	for _, event := range f.Runs {
 		run, _ := event.(events.RunEnded) // a run that has only started has no outcome, so it is relevant
 		relevant := run.Outcome != string(singleton.Duplicate) && run.Outcome != string(singleton.Superseded)
-		if relevant {
+		obsoleteRejection := f.RerunsTick() && len(f.State.Partitions) == 0 && strings.Contains(run.Error, singleton.ErrTickOpen.Error())
+		if relevant && !obsoleteRejection {
 			return event
 		}
 		if fallback == nil { // keep the newest, because Runs is newest first

@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -268,6 +269,19 @@ func TestPastTickShowsLogOfRerunThatCannotStart(t *testing.T) {
 
 	if got := printed(f.Facts); !strings.Contains(got, "tail all since 01:05") || strings.Contains(got, "tail stream") {
 		t.Errorf("got %s, want only the rerun's log", got)
+	}
+}
+
+func TestRerunsErrorOutlastsRejection(t *testing.T) {
+	f := newFailures()
+	f.State.Tick = tick2AM
+	f.State.Rerun = &control.Rerun{Tick: tick2AM}
+	f.publish(0, "a", "completed", "")
+	f.publish(2, "b", "failed", "denied")
+	f.publish(5, "c", "failed", singleton.ErrTickOpen.Error())
+
+	if got := why.Decide(f.Facts).Text; !strings.HasSuffix(got, "failed: denied.") {
+		t.Errorf("got %q, want the error of the rerun that started", got)
 	}
 }
 

@@ -175,6 +175,12 @@ func TestFirstFailureOfRerunOutlastsNextRun(t *testing.T) {
 				s.wantMatch(command, why, `logs tail.*--close`)
 				s.wantLogOf(s.latestFailure(), why)
 			}
+
+			s.deploy(missingGrant.handler)
+			s.wantFailedRun("run report", missingGrant.cause)
+			if strings.Contains(withoutWrapping(s.output("why report")), f.cause) {
+				s.Error("why quotes the rerun's error after a newer failure")
+			}
 		})
 	}
 }
