@@ -51,8 +51,8 @@ func TestPauseIsNotRunRequest(t *testing.T) {
 		c := clientWithHistory(t, events.ControlChanged{Header: reportHeader(), Control: events.ControlPause, ControlID: "1", By: "jane"})
 		f := why.Facts{Latest: true}
 		f.Spec.Name = "report"
-		if got := latestRequest(t.Context(), c, f); got != nil {
-			t.Errorf("latestRequest = %+v, want nil", got)
+		if got := recentRequests(t.Context(), c, f); got != nil {
+			t.Errorf("recentRequests = %+v, want nil", got)
 		}
 	})
 }
