@@ -1,11 +1,12 @@
 package project
 
 import (
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/repo/seed"
 )
 
 // pathsOf returns the paths of a recipe, whose lines have no indentation.
@@ -19,6 +20,8 @@ func TestRecipePaths(t *testing.T) {
 		{"@cd report; go build -o $(ARTIFACTS_DIR)/bootstrap", "report"},
 		{"cd cmd && $(GO) build ./report", "cmd/report cmd"},
 		{"cd cmd/report && $(MAKE)", "cmd/report"},
+		{"(cd web && npm ci) && go build ./cmd/report", "cmd/report"},
+		{"cd web && npm run build && cd .. && go build ./cmd/report", "cmd/report"},
 		{"$(MAKE) -C cmd/report", "cmd/report"},
 		{"mkdir -p build\ncd cmd/report && $(GOBUILD) -o bootstrap", "cmd/report"},
 		{"cd svc && \\\ngo build ./cmd/report", "svc/cmd/report svc"},
@@ -60,17 +63,17 @@ func TestOtherCommandsDoNotChangeRecipesPackage(t *testing.T) {
 	}
 	separators := []string{"\n", " && ", "; ", " && \\\n"}
 
-	for seed := range uint64(200) {
-		random := rand.New(rand.NewPCG(seed, 0))
-		pick := func(from []string) string { return from[random.IntN(len(from))] }
+	random := seed.Rand(t)
+	pick := func(from []string) string { return from[random.IntN(len(from))] }
 
+	for range 200 {
 		recipe := "go build ./cmd/report"
 		for range 1 + random.IntN(3) {
 			recipe = pick(others) + pick(separators) + recipe + pick(separators) + pick(others)
 		}
 
 		if got := pathsOf(recipe); !slices.Equal(got, []string{"cmd/report"}) {
-			t.Fatalf("seed %d: got %q, want cmd/report from:\n%s", seed, got, recipe)
+			t.Fatalf("got %q, want cmd/report from:\n%s", got, recipe)
 		}
 	}
 }
