@@ -17,8 +17,8 @@ const recordLiteral = `{
 	"last_run": 1, "last_tick": 2, "quiet_since": 3, "recovered": 4, "rerun": true, "off": true, "mixed_outage": true,
 	"skipped": 5, "skipped_through": 6, "skipped_keys": "xsHJqchUPx4", "skips_reported": 7, "skipped_again": 8,
 	"undone": 9, "ignored": 10, "gap": 11, "gap_reported": 12, "missed": 13, "missed_reported": 14,
-	"cause": 15, "cause_tick": 16, "paused": 17, "blocked": 18, "spared": 19, "waiting": 20, "closed": 21,
-	"trigger": "rule/hourly", "ends": 22, "seen": 23, "lost_at": 24, "outside_since": 25
+	"cause": 15, "cause_tick": 16, "paused": 17, "blocked": 18, "spared": 19, "waiting": 20,
+	"remind_at": 26, "relapsed": 27, "closed": 21, "trigger": "rule/hourly", "ends": 22, "seen": 23, "lost_at": 24, "outside_since": 25
 }`
 
 func storeOf(table stored.Table) Store {
@@ -31,6 +31,7 @@ func TestStoredFormatOfRecord(t *testing.T) {
 	stored.Values(t, map[string]State{
 		"": Healthy, "failing": Failing, "overdue": Overdue, "disabled": Disabled, "bypassed": Bypassed, "disappeared": Disappeared,
 	})
+	stored.Values(t, map[string]string{"a new problem after ": relapsePrefix})
 
 	written := stored.NewTable(t)
 	if err := storeOf(written).Save(t.Context(), want); err != nil {
