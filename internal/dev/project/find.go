@@ -37,7 +37,7 @@ func findTemplates() (found []string) {
 // deployment tool.
 func (o Options) soleTemplate() string {
 	hasArguments := o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0
-	if hasArguments || checkInModule() == nil || otherToolFile() != "" {
+	if hasArguments || inModule() || otherToolFile() != "" {
 		return ""
 	}
 	if found := findTemplates(); len(found) == 1 {
