@@ -66,7 +66,7 @@ func checkCompletion(ctx context.Context, c *operator.Client, r RunRequest, befo
 		start := ran.knownStart(after, actual)
 		covered = !start.After(since) || !start.After(before.Tick)
 	} else {
-		covered = c.InPeriod(ctx, j, ran.Tick, actual)
+		covered = inPeriod(ctx, c, r, ran.Tick, actual)
 	}
 
 	ran.newer = actual
@@ -84,6 +84,15 @@ func checkCompletion(ctx context.Context, c *operator.Client, r RunRequest, befo
 		ran.discards = before.Rerun != nil && !before.Rerun.Done
 	}
 	return ran
+}
+
+// inPeriod is like [operator.Client.InPeriod], and warns if the result is an assumption.
+func inPeriod(ctx context.Context, c *operator.Client, r RunRequest, tick, later time.Time) bool {
+	covered, err := c.InPeriod(ctx, r.Job, tick, later)
+	if err != nil {
+		r.Warn("cannot confirm that the newer tick does the same work, because it may belong to an earlier schedule: " + err.Error())
+	}
+	return covered
 }
 
 // resumedTick returns the tick that the job's next unforced run continues, or zero.
