@@ -179,6 +179,9 @@ func (c story) play(s *simulation.Installation, upgrade bool, handover int) {
 func TestObserversContinueEachOthersIncidents(t *testing.T) {
 	for _, release := range toBuild(releasesFrom("36a2b87e")) {
 		source := mixedObservers + mixedOutages + mixedReruns + `const release = "` + release + `"`
+		if release == lastWithoutReminders {
+			source += mixedRelapses
+		}
 		t.Run(release, func(t *testing.T) { testWithRelease(t, release, source) })
 	}
 }
