@@ -129,12 +129,13 @@ func (w *workspace) wantRenewed(step string, jobs ...string) Change {
 }
 
 // wantProblem waits for a rebuild that fails with only the given cause.
-func (w *workspace) wantProblem(step, cause string) {
+func (w *workspace) wantProblem(step, cause string) Change {
 	w.Helper()
 	c := w.wantRenewed(step)
 	if len(c.Problems) != 1 || !strings.Contains(c.Problems[0], cause) {
 		w.Fatalf("%s: got the problems %q, want one with %q", step, c.Problems, cause)
 	}
+	return c
 }
 
 func (w *workspace) wantNoRebuild() {
@@ -278,6 +279,25 @@ func TestRebuildReportsFailedListing(t *testing.T) {
 	write(t, w.root, map[string]string{"b/main.go": printing("example.com/shared/other")})
 	if c := w.wantRenewed("same failure", "B"); c.Notes != nil {
 		t.Errorf("the warning is repeated: %q", c.Notes)
+	}
+}
+
+func TestRebuildDoesNotWarnIfEditBreaksListing(t *testing.T) {
+	slow.SkipIfShort(t)
+	for name, c := range map[string]struct{ path, text, cause string }{
+		"unfinished import": {"b/main.go", printing("example.com/shared/lat"), "example.com/shared/lat"},
+		"shared package":    {"shared/new.go", "package shared\n\nimport _ \"example.com/shared/lat\"\n", "example.com/shared/lat"},
+		"invalid go.mod":    {"shared/go.mod", "nonsense\n", "go.mod"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t)
+			w.load(Options{})
+
+			write(t, w.root, map[string]string{c.path: c.text})
+			if notes := w.wantProblem(name, c.cause).Notes; notes != nil {
+				t.Errorf("got the notes %q, want only the build's error", notes)
+			}
+		})
 	}
 }
 
