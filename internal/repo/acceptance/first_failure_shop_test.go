@@ -154,7 +154,7 @@ func (s *shop) wantFailedRun(command, cause string) {
 
 	s.wantMatch("the output of run", out.Stdout, cause)
 	s.wantMatch("the standard error of run", out.Stderr, stackFlag+".*why report")
-	if strings.Contains(out.Stdout, "For the log") {
+	if strings.Contains(out.Stdout, "next steps") {
 		s.Error("run prints its hint on standard output")
 	}
 }
