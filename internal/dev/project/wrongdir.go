@@ -31,6 +31,16 @@ func (l *loader) noJob() error {
 		where, l.startPackage))
 }
 
+// noScheduledFunction returns the error for schemas without a job, outside a module. If a module below has Go jobs,
+// the schemas probably define only their tables, so the remedy of noModule comes first.
+func (l *loader) noScheduledFunction(noModule error) error {
+	problem := "no scheduled function found in " + strings.Join(l.Schemas, " and ") + ": "
+	if modulesBelow(".", l.hasJob) != nil {
+		problem += "Go jobs are not loaded, because this directory is " + noModule.Error() + "; "
+	}
+	return noJobError(problem + "to run an unscheduled function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'")
+}
+
 // nestedJobModules returns the modules below root that may contain jobs, as paths relative to here.
 func (l *loader) nestedJobModules(root, here string) (dirs []string) {
 	isCandidate := func(dir string) bool { return dir != root && usesLibrary(dir) && JobsOf(dir) == "" }
