@@ -74,6 +74,7 @@ func TestLogFailsTestIfRequestCannotBeTranslated(t *testing.T) {
 		"operation without a resource": {&dynamodb.ListTablesInput{}, errUnknownOperation},
 		"operation on a table":         {&dynamodb.ScanInput{TableName: new(installation.Name)}, errUnknownOperation},
 		"item without the key":         {&dynamodb.GetItemInput{TableName: new(installation.Name)}, errUnknownKey},
+		"unknown transaction item":     {&dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{{}}}, errUnknownOperation},
 		"query of an index":            {&dynamodb.QueryInput{IndexName: new("by-time"), ExpressionAttributeValues: values}, errUnknownKey},
 	} {
 		t.Run(name, func(t *testing.T) {
