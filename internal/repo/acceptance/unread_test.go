@@ -79,6 +79,26 @@ func TestAlertOfRenamedJobReportsUnreadLock(t *testing.T) {
 	}
 }
 
+func TestAlertOfRenamedJobWaitsForThrottledLock(t *testing.T) {
+	withStackJob(t, `{"finishWithin":"1h"}`, simulation.Hourly, func(s *simulation.Installation, f *simulation.Function) {
+		f.Fails = true
+		s.PassTicks(f, 1)
+		s.TakeMessages()
+
+		renameStackJob(s, f)
+		allow := s.DB.Inject(dynamotest.Fault{
+			Operation: "GetItem", Kind: dynamotest.FaultThrottle, Count: -1,
+			Match: func(r dynamotest.FaultRequest) bool { return bytes.Contains(r.Body, []byte(`"LOCK#billing"`)) },
+		})
+		s.Pass(11 * time.Minute)
+		allow()
+		s.Pass(15 * time.Minute)
+		s.TakeObserverErrors()
+
+		wantPresent(s, s.WantMessages("billing disappeared"), "is unfinished", simulation.ErrDown.Error(), "--start-from")
+	})
+}
+
 func TestFirstTriggerAlertsIfEarlierLockIsUnread(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(s *simulation.Installation) {
