@@ -53,7 +53,7 @@ func (m Messages) finish(ctx context.Context, o *Observer, c *check) error {
 	reserve := min(max(time.Until(deadline)/2, minReserve), maxReserve)
 
 	var failures []error
-	for _, box := range slices.Backward(c.outboxes) { // a second report has only pages
+	for _, box := range slices.Backward(c.outboxes) { // a second report is more urgent
 		for !box.empty() {
 			if hasDeadline && time.Until(deadline) < reserve {
 				o.Logger.LogAttrs(ctx, slog.LevelWarn, "alerts left for the next check", slog.Int("jobs", len(box.publish)))
