@@ -52,7 +52,7 @@ func TestItemStaysUnderThreeKilobytesWithFullRedoList(t *testing.T) {
 
 	var list wire.RedoList
 	for i := range 200 {
-		list = list.Add(time.Now().Add(time.Duration(i)*time.Hour), time.Now())
+		list = list.Add(wire.Target{Tick: time.Now().Add(time.Duration(i) * time.Hour), Follows: true}, time.Now())
 	}
 
 	if with := most + size(lockkit.Item{wire.AttrRedo: list.Value()}); with > 3*1024 {

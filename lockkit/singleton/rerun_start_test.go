@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
 const restartID = itemloop.RestartPrefix + "1"
@@ -83,6 +84,40 @@ func TestRerunRecordsStart(t *testing.T) {
 				y.failEarly(forcedOn(2, restartID))
 			},
 			outcomes: "out_of_time completed+gap failed", effects: "p0 p0 rerun(r1,1) writes:1", state: "done 2, cursor 1, gap 1-2, undone 1-2, redo 2",
+		},
+	})
+}
+
+// A rule fires at any second, so an operator can name one due time with two different seconds.
+func TestRerunOfSameMinute(t *testing.T) {
+	late := january(2).Add(7 * time.Second)
+	forcedLate := forcedOn(2, "r1")
+	forcedLate.Time = late
+
+	playStories(t, map[string]loopStory{
+		"gives up the position of the due time's rerun": {
+			play: func(y *story) {
+				y.once(shortJob, singletontest.At(late), returnsNil)
+				y.once(shortJob, forcedLate, y.pages(3, 0, y.failsOnce(1, err503)))
+				y.failEarly(forcedOn(2, "r2"))
+			},
+			outcomes: "completed failed", effects: "p0 rerun(r2,) writes:1", state: "done 2",
+		},
+		"gives up the position of the due time's gap": {
+			play: func(y *story) {
+				y.deliver(shortJob, singletontest.At(late), y.leavesLoop())
+				y.failEarly(forcedOn(2, "r2"))
+			},
+			outcomes: "out_of_time completed+gap failed", effects: "p0 rerun(r2,) writes:1", state: "done 2, gap 1-2, undone 1-2",
+		},
+		"keeps the position of a tick with a separate interval": {
+			play: func(y *story) {
+				manual := events.Tick{Time: late.Add(30 * time.Second), Source: events.KindManual, Force: true, Since: late, Rerun: "r2"}
+				y.once(shortJob, singletontest.At(manual.Time), returnsNil)
+				y.once(shortJob, forcedLate, y.pages(3, 0, y.failsOnce(1, err503)))
+				y.failEarly(manual)
+			},
+			outcomes: "completed failed", effects: "p0 rerun(r1,1) writes:1", state: "done 2, cursor 1, redo 2",
 		},
 	})
 }

@@ -328,3 +328,34 @@ func TestFailedRerunOfListedTickHasOneCommand(t *testing.T) {
 		wantDoneOnce(s, f)
 	})
 }
+
+func TestFailedRerunsOfTwoTicksInOneMinuteStayListed(t *testing.T) {
+	for name, failsAt := range map[string]struct{ scheduled, manual int }{
+		"no checkpoint":    {0, 0},
+		"one checkpoint":   {2, 0},
+		"both checkpoints": {2, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPagedReport(t, func(r *pagedReport) {
+				r.Want(exitOK, "run report --tick 03:00:40")
+				r.PassTicks(r.function, 1)
+
+				bySecond := map[int]string{}
+				r.function.Work = func(ctx context.Context, run *singleton.Run) error {
+					r.pages[3] = bySecond[run.Tick.Second()]
+					defer func() { bySecond[run.Tick.Second()] = r.pages[3] }()
+					return r.work(ctx, run)
+				}
+				r.failRerun("--tick 03:00:07", failsAt.scheduled, simulation.ErrDown)
+				r.failRerun("--tick 03:00:40", failsAt.manual, simulation.ErrDown)
+
+				r.Want(exitOK, printedRun(r.Installation, "report")+" --yes")
+				r.Want(exitOK, printedRun(r.Installation, "report")+" --yes")
+				if want := map[int]string{7: "012", 40: "012"}; !maps.Equal(bySecond, want) {
+					r.Errorf("got the pages %v, want %v", bySecond, want)
+				}
+				r.Want(exitOK, "why report", "Nothing to do.")
+			})
+		})
+	}
+}

@@ -15,22 +15,46 @@ const AttrRedo = "redo"
 // maxRedo limits the list, because every write of the lock pays for the item's size.
 const maxRedo = 50
 
+// keyFollows is present in an entry with [Target.Follows]. Earlier releases drop it when they change the list.
+const keyFollows = "follows"
+
+// Target is the tick of a rerun.
+type Target struct {
+	Tick    time.Time
+	Follows bool // its interval starts at another tick of the same minute, as after a manual run
+}
+
+// TargetOf returns the target of a rerun of the interval (since, tick].
+func TargetOf(since, tick time.Time) Target {
+	return Target{Tick: tick, Follows: !since.Before(minuteOf(tick))}
+}
+
+// Is reports whether two reruns repeat the same tick. A rule fires at any second, so an operator can name
+// the first tick of a minute with different seconds.
+func (t Target) Is(other Target) bool {
+	if t.Follows || other.Follows {
+		return t.Tick.Equal(other.Tick)
+	}
+	return minuteOf(t.Tick).Equal(minuteOf(other.Tick))
+}
+
 // Redo is a tick whose forced rerun has started and not completed.
 type Redo struct {
-	Tick time.Time
-	At   time.Time // when that rerun last ran
+	Target
+	At time.Time // when that rerun last ran
 }
 
 // RedoList has the unfinished reruns for which the rerun attribute has no room, oldest entry first. Its methods
-// return copies. They compare ticks by their minute, because a rule fires at any second.
+// return copies.
 type RedoList []Redo
 
 // ReadRedo decodes the redo attribute. It omits malformed entries.
 func ReadRedo(item lockkit.Item) (list RedoList) {
 	if stored, ok := item[AttrRedo].(*types.AttributeValueMemberL); ok {
 		for _, v := range stored.Value {
-			if tick := readTime(mapOf(v)[KeyTick]); !tick.IsZero() {
-				list = append(list, Redo{Tick: tick, At: readTime(mapOf(v)[KeyAt])})
+			m := mapOf(v)
+			if tick := readTime(m[KeyTick]); !tick.IsZero() {
+				list = append(list, Redo{Target: Target{Tick: tick, Follows: m[keyFollows] != nil}, At: readTime(m[KeyAt])})
 			}
 		}
 	}
@@ -41,24 +65,28 @@ func ReadRedo(item lockkit.Item) (list RedoList) {
 func (l RedoList) Value() types.AttributeValue {
 	var values []types.AttributeValue
 	for _, r := range l[max(len(l)-maxRedo, 0):] {
-		values = append(values, &types.AttributeValueMemberM{Value: lockkit.Item{KeyTick: timeValue(r.Tick), KeyAt: timeValue(r.At)}})
+		m := lockkit.Item{KeyTick: timeValue(r.Tick), KeyAt: timeValue(r.At)}
+		putFlag(m, keyFollows, r.Follows)
+		values = append(values, &types.AttributeValueMemberM{Value: m})
 	}
 	return &types.AttributeValueMemberL{Value: values}
 }
 
 // Add makes a tick the newest entry.
-func (l RedoList) Add(tick, at time.Time) RedoList {
-	return append(l.Without(tick), Redo{Tick: tick, At: at})
+func (l RedoList) Add(t Target, at time.Time) RedoList {
+	return append(l.Without(t), Redo{Target: t, At: at})
 }
 
 // Without removes a tick.
-func (l RedoList) Without(tick time.Time) RedoList {
-	return slices.DeleteFunc(slices.Clone(l), func(r Redo) bool { return minuteOf(r.Tick).Equal(minuteOf(tick)) })
+func (l RedoList) Without(t Target) RedoList {
+	return slices.DeleteFunc(slices.Clone(l), func(r Redo) bool { return r.Is(t) })
 }
 
 // WithoutInterval removes the ticks of the interval (since, tick].
 func (l RedoList) WithoutInterval(since, tick time.Time) RedoList {
-	return slices.DeleteFunc(l.Without(tick), func(r Redo) bool { return minuteOf(r.Tick).After(since) && r.Tick.Before(tick) })
+	return slices.DeleteFunc(l.Without(TargetOf(since, tick)), func(r Redo) bool {
+		return minuteOf(r.Tick).After(since) && r.Tick.Before(tick)
+	})
 }
 
 func minuteOf(tick time.Time) time.Time { return tick.Truncate(time.Minute) }
