@@ -88,7 +88,7 @@ func TestRerunRecordsStart(t *testing.T) {
 	})
 }
 
-// A rule fires at any second, so an operator can name one due time with two different seconds.
+// A rule fires at any second, so a rerun can name its tick with that second or with second 0.
 func TestRerunOfSameMinute(t *testing.T) {
 	late := january(2).Add(7 * time.Second)
 	forcedLate := forcedOn(2, "r1")
@@ -110,9 +110,28 @@ func TestRerunOfSameMinute(t *testing.T) {
 			},
 			outcomes: "out_of_time completed+gap failed", effects: "p0 rerun(r2,) writes:1", state: "done 2, gap 1-2, undone 1-2",
 		},
-		"keeps the position of a tick with a separate interval": {
+		"keeps the whole interval of the due time's gap": {
 			play: func(y *story) {
-				manual := events.Tick{Time: late.Add(30 * time.Second), Source: events.KindManual, Force: true, Since: late, Rerun: "r2"}
+				y.deliver(shortJob, singletontest.At(late), y.leavesLoop())
+				y.once(shortJob, forcedOn(2, "r2"), y.pages(1, 0))
+			},
+			outcomes: "out_of_time completed+gap completed+committed", effects: "p0 p0", state: "done 2, gap 2-2, undone 1-2",
+		},
+		"keeps the position and the entry of ticks with separate intervals": {
+			play: func(y *story) {
+				manual := forcedLate
+				manual.Since = january(2)
+				y.once(shortJob, singletontest.At(late), returnsNil)
+				y.once(shortJob, forcedOn(2, "r2"), y.pages(2, 0, y.failsOnce(1, err503)))
+				y.failEarly(manual)
+				y.once(shortJob, forcedOn(2, "r2"), y.pages(2, 0))
+			},
+			outcomes: "completed failed completed+committed", effects: "p0 rerun(r2,1) writes:1 p1", state: "done 2, redo 2",
+		},
+		"keeps the position of a tick with another exact second": {
+			play: func(y *story) {
+				manual := forcedOn(2, "r2")
+				manual.Time = late.Add(30 * time.Second)
 				y.once(shortJob, singletontest.At(manual.Time), returnsNil)
 				y.once(shortJob, forcedLate, y.pages(3, 0, y.failsOnce(1, err503)))
 				y.failEarly(manual)

@@ -29,14 +29,13 @@ func TargetOf(since, tick time.Time) Target {
 	return Target{Tick: tick, Follows: !since.Before(minuteOf(tick))}
 }
 
-// Is reports whether two reruns repeat the same tick. A rule fires at any second, so an operator can name
-// the first tick of a minute with different seconds.
+// Is reports whether two reruns repeat the same tick. A rule fires at any second, so a command that cannot
+// find that second names the first tick of a minute with second 0.
 func (t Target) Is(other Target) bool {
-	if t.Follows || other.Follows {
-		return t.Tick.Equal(other.Tick)
-	}
-	return minuteOf(t.Tick).Equal(minuteOf(other.Tick))
+	return t.Tick.Equal(other.Tick) || t.isDueAt(other.Tick) || other.isDueAt(t.Tick)
 }
+
+func (t Target) isDueAt(due time.Time) bool { return !t.Follows && minuteOf(t.Tick).Equal(due) }
 
 // Redo is a tick whose forced rerun has started and not completed.
 type Redo struct {

@@ -165,6 +165,8 @@ func (l UndoneList) Without(since, tick time.Time) (rest UndoneList) {
 		case since.After(from) || !tick.After(from):
 		case !tick.Before(u.Tick):
 			continue
+		case u.Ticks == 1 && TargetOf(since, tick).Is(TargetOf(u.Since, u.Tick)):
+			// Only seconds remain, but the tick's next rerun may clear its whole output.
 		case !u.Resumes:
 			u.Since = tick
 		}
