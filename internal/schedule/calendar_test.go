@@ -204,6 +204,10 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
+		if _, isCron := s.expression.(cron); isCron && Explain(expression, zone) == "" {
+			t.Fatalf("%q has no explanation", expression)
+		}
+
 		now := time.Unix(seconds%4e9, 0)
 		next := s.Next(now)
 		if next.IsZero() {
