@@ -30,7 +30,7 @@ func TestUIShowsRecentTicks(t *testing.T) {
 	p.until(`document.querySelector(".strip")?.ariaLabel === "Recent ticks: 1 failing, 4 done, 1 failed, 7 rerun"`)
 	p.until(`document.querySelector(".strip :last-child").title.startsWith("Tick 2026-01-13 04:00")`)
 	p.click("#billing .toggle")
-	for _, text := range []string{"2026-01-13 04:00 ✕ failing", "2026-01-12 04:00 ✓ done", "2026-01-08 04:00 ✕ failed", "2026-01-07 04:00 ✓ rerun"} {
+	for _, text := range []string{"2026-01-13 04:00 CET ✕ failing", "2026-01-12 04:00 CET ✓ done", "2026-01-08 04:00 CET ✕ failed", "2026-01-07 04:00 CET ✓ rerun"} {
 		p.until(`[...document.querySelectorAll(".ticks li")].some((tick) => tick.textContent === "` + text + `")`)
 	}
 	p.until(`document.querySelector(".ticks :nth-child(6) a").title.includes("<b>no price")`)
