@@ -30,6 +30,7 @@ func freshClone(t *testing.T) repository {
 }
 
 func TestMakeUpShowsNoErrorInFreshClone(t *testing.T) {
+	leaveUTC(t)
 	r := freshClone(t)
 	// Empty interpreters stand for a machine with Python and Node.js, but without their packages.
 	r.save(".cache/bin/python3", "#!/bin/sh\nexit 1\n")
@@ -50,5 +51,8 @@ func TestMakeUpShowsNoErrorInFreshClone(t *testing.T) {
 	if !strings.Contains(setup, "pip install") || !strings.Contains(setup, "npm install") {
 		t.Errorf("the web UI does not say what the other samples need: %q", setup)
 	}
+
+	p.press("#order-sweeper .toggle")
+	p.checkTickTimes("#order-sweeper .ticks")
 	p.checkNoErrors()
 }
