@@ -3,6 +3,7 @@
 package browser
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -18,12 +19,22 @@ const stopBeforeTick = `(request => {
 	};
 })(requestAnimationFrame), ""`
 
+// hideEndpoint is a script that removes the simulated account's endpoint from the commands, as for a real account.
+const hideEndpoint = `document.querySelectorAll("#run code").forEach((code) => {
+	code.textContent = code.textContent.replace(/ --endpoint-url \S+/, "");
+}), ""`
+
 // TestPictureOfJobs takes the screenshots of the on-call guide. `make picture` copies them to docs.
 func TestPictureOfJobs(t *testing.T) {
 	d := newDeployed(t, 22*time.Hour, 0, "cache-warm expire-carts payouts", "billing-export", "fx-rates", "send-reminders", "search-reindex", "cache-warm", "expire-carts", "payouts")
 	p := open(t)
 	p.do(chromedp.Navigate(d.url + "#run/fx-rates"))
 	p.until(`document.querySelector("#run table")`)
+	evaluate[string](p, hideEndpoint)
+	if shown := evaluate[string](p, `document.body.innerText`); strings.Contains(shown, "127.0.0.1") {
+		t.Errorf("the picture shows a local address:\n%s", shown)
+	}
+
 	for _, scheme := range []string{"light", "dark"} {
 		p.setViewport(1240, 620, scheme, chromedp.EmulateScale(1.25))
 		time.Sleep(500 * time.Millisecond) // wait for the repaint
