@@ -15,6 +15,7 @@ import (
 type Other struct {
 	Name     string `json:"name"`
 	Schedule string `json:"schedule"`
+	TimeZone string `json:"time_zone,omitempty"`
 	Target   string `json:"target"` // ARN
 	Disabled bool   `json:"disabled,omitempty"`
 }
@@ -58,7 +59,7 @@ func FindOthers(ctx context.Context, cfg aws.Config) (others []Other, partial bo
 		if t.encrypted {
 			partial = true
 		} else if !isLocalFunction(t.target, t.ARN) {
-			others = append(others, Other{Name: t.Name(), Schedule: t.Schedule, Target: t.target, Disabled: t.Disabled})
+			others = append(others, Other{Name: t.Name(), Schedule: t.Schedule, TimeZone: t.TimeZone, Target: t.target, Disabled: t.Disabled})
 		}
 	}
 	slices.SortStableFunc(others, func(a, b Other) int { return cmp.Compare(a.Name, b.Name) })
