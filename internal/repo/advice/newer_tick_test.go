@@ -43,20 +43,24 @@ func TestForcedRangeRunsOlderTickAfterNewerTick(t *testing.T) {
 }
 
 func TestUnforcedRunPrintsCommandForMissingWork(t *testing.T) {
+	const restartWarning = "A rerun repeats any work" // the older tick has failed without a checkpoint
+
 	for _, flags := range []string{"--tick 04:00", "--from 04:00 --yes"} {
 		t.Run(flags, func(t *testing.T) {
 			withUncoveredTick(t, func(in incident) {
-				out := in.sim.Want(1, "run report "+flags, "was not run")
+				out := in.sim.Want(1, "run report "+flags, "was not run", restartWarning)
 				in.wantAbsent(out, "Use --force")
 				in.wantWrites(0, hours{4, 4})
 
 				in.playSteps("tick")
 				in.wantAbsent(in.sim.Shell("why report --at 04:00"), "UTC was completed")
 
-				for range 2 { // a repeated command does nothing
-					in.wantAbsent(in.sim.Want(0, in.lastCommand(out)), "repeats any")
-					in.wantWrites(1, hours{2, 6})
-				}
+				in.wantAbsent(in.sim.Want(0, in.lastCommand(out), restartWarning), "repeats any completed work")
+				in.wantWrites(1, hours{2, 6})
+
+				// A repeated command does nothing.
+				in.wantAbsent(in.sim.Want(0, in.lastCommand(out)), "repeats any")
+				in.wantWrites(1, hours{2, 6})
 			})
 		})
 	}
