@@ -61,7 +61,7 @@ func TestStoredFormatOfWatched(t *testing.T) {
 	}
 	milli := func(n int64) time.Time { return time.UnixMilli(n).UTC() }
 	want := history.Watched{
-		Rhythm: "rate(1 day) ", Changed: milli(1), Since: milli(2), Rests: true, Trigger: history.TriggerRemoved, Frequent: true, Replaces: "old",
+		Fingerprint: "rate(1 day) ", Changed: milli(1), Since: milli(2), Paused: true, Trigger: history.TriggerRemoved, Frequent: true, Replaces: "old",
 		Deployed: milli(3), Obstacle: "denied", ObstacleAt: milli(4), Tracked: milli(5), Edited: milli(6),
 	}
 	stored.Complete(t, want)

@@ -99,7 +99,7 @@ func (a account) wantMissedTickAlert(alerts *alertLog, function string) {
 	a.check(err)
 	job, since := function+"#"+a.rule(function), time.Now().Add(-24*time.Hour)
 	alerts.await(a, job+" is overdue", func() {
-		a.check(store.Watch(a.Context(), a.arn("lambda", "function:"+job), history.Watched{Rhythm: "rate(1 hour) ", Changed: since, Since: since}))
+		a.check(store.Watch(a.Context(), a.arn("lambda", "function:"+job), history.Watched{Fingerprint: "rate(1 hour) ", Changed: since, Since: since}))
 	})
 	a.want(0, "history "+function, "completed")
 }

@@ -11,7 +11,7 @@ import (
 
 func TestMoveProgressKeepsPauseOfOldJob(t *testing.T) {
 	now := time.Date(2026, 12, 1, 2, 0, 0, 0, time.UTC)
-	old := control.State{Job: "old", Tick: now.Add(-time.Hour), Rests: true, Paused: &control.Pause{Why: "wrong prices"}}
+	old := control.State{Job: "old", Tick: now.Add(-time.Hour), PauseInEffect: true, Paused: &control.Pause{Why: "wrong prices"}}
 
 	for name, c := range map[string]struct {
 		renamed control.State
@@ -20,7 +20,7 @@ func TestMoveProgressKeepsPauseOfOldJob(t *testing.T) {
 		"idle":        {control.State{Job: "new"}, []string{"pause", "progress"}},
 		"started":     {control.State{Job: "new", Cursor: "row-7"}, []string{"pause", "progress", "progress"}},
 		"partitioned": {control.State{Job: "new", Partitions: []control.Partition{{}}}, []string{"pause", "progress", "run"}},
-		"paused":      {control.State{Job: "new", Rests: true, Paused: old.Paused}, []string{"progress"}},
+		"paused":      {control.State{Job: "new", PauseInEffect: true, Paused: old.Paused}, []string{"progress"}},
 	} {
 		_, steps := MoveProgress("new", c.renamed, old, now)
 		var verbs []string
@@ -36,7 +36,7 @@ func TestMoveProgressKeepsPauseOfOldJob(t *testing.T) {
 func TestMoveProgressSaysThatJobStaysPaused(t *testing.T) {
 	now := time.Date(2026, 12, 1, 2, 0, 0, 0, time.UTC)
 	active := control.State{Job: "old", Tick: now.Add(-time.Hour)}
-	paused := control.State{Job: "old", Tick: active.Tick, Rests: true, Paused: &control.Pause{Why: "move"}}
+	paused := control.State{Job: "old", Tick: active.Tick, PauseInEffect: true, Paused: &control.Pause{Why: "move"}}
 
 	for name, c := range map[string]struct {
 		renamed, old control.State
@@ -44,10 +44,10 @@ func TestMoveProgressSaysThatJobStaysPaused(t *testing.T) {
 	}{
 		"unknown":            {control.State{}, paused, true},
 		"idle":               {control.State{Job: "new"}, paused, true},
-		"started and paused": {control.State{Job: "new", Cursor: "row-7", Rests: true}, paused, true},
+		"started and paused": {control.State{Job: "new", Cursor: "row-7", PauseInEffect: true}, paused, true},
 		"partitioned":        {control.State{Job: "new", Partitions: []control.Partition{{}}}, paused, true},
-		"only new is paused": {control.State{Job: "new", Rests: true}, active, true},
-		"steps resume it":    {control.State{Job: "new", Cursor: "row-7", Rests: true}, active, false},
+		"only new is paused": {control.State{Job: "new", PauseInEffect: true}, active, true},
+		"steps resume it":    {control.State{Job: "new", Cursor: "row-7", PauseInEffect: true}, active, false},
 		"no pause":           {control.State{Job: "new"}, active, false},
 	} {
 		_, steps := MoveProgress("new", c.renamed, c.old, now)

@@ -60,12 +60,12 @@ func TestAssessFindsMissedTicks(t *testing.T) {
 		overdue, undelivered time.Time
 	}{
 		"no observer":              {spec: hourly, overdue: noon.Add(-time.Hour)},
-		"pause has just expired":   {spec: hourly, lock: control.State{Rests: true, Paused: &control.Pause{Until: now}}},
+		"pause has just expired":   {spec: hourly, lock: control.State{PauseInEffect: true, Paused: &control.Pause{Until: now}}},
 		"paused by AWS's clock":    {spec: long, lock: control.State{Paused: &control.Pause{Until: now.Add(time.Second)}}},
 		"only an expected rate":    {spec: job.Spec{Name: "report", ExpectedInterval: time.Hour}, overdue: noon.Add(-time.Hour)},
 		"invalid schedule":         {spec: job.Spec{Name: "report", Schedule: "daily"}},
 		"undelivered":              {spec: long, undelivered: noon},
-		"queued":                   {spec: long, lock: control.State{Pending: noon}},
+		"queued":                   {spec: long, lock: control.State{LastQueued: noon}},
 		"schedule is switched off": {spec: long, trigger: history.TriggerDisabled},
 	} {
 		c.lock.Tick = done

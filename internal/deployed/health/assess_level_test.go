@@ -29,7 +29,7 @@ func TestLevelsAreOrderedWorstFirst(t *testing.T) {
 		{word: "incomplete", lock: control.State{Tick: noon, Skipped: []events.SkippedItem{{Tick: noon, Key: "a"}}}, unhealthy: true},
 		{word: "retrying", long: true, lock: control.State{Tick: earlier, Prev: failed, Chain: &control.Chain{Tick: noon, Attempts: 1}}},
 		{word: "stopped", long: true, lock: control.State{Tick: earlier, Chain: &control.Chain{Tick: noon, StoppedBy: "ann"}}},
-		{word: "paused", problem: "invalid settings", lock: control.State{Rests: true, Paused: &control.Pause{By: "ann"}}},
+		{word: "paused", problem: "invalid settings", lock: control.State{PauseInEffect: true, Paused: &control.Pause{By: "ann"}}},
 		{word: "off", disabled: true},
 		{word: "healthy", lock: control.State{Tick: noon}},
 	} {

@@ -40,7 +40,7 @@ func (r Report) NoRunSince() time.Time {
 // and otherwise its Failure. The last run must have failed.
 func (r Report) blamesLastRun() bool {
 	lock := r.Lock
-	cannotRun := r.job.Problem != "" || r.Obstacle != "" || PauseInEffect(lock)
+	cannotRun := r.job.Problem != "" || r.Obstacle != "" || lock.PauseInEffect
 	switch {
 	case cannotRun:
 		return false
@@ -75,7 +75,7 @@ func (r Report) dueBetween(from, to time.Time) bool {
 	after := latest(from.Add(time.Minute), r.Since)
 	due := r.times.Schedule.From(cmp.Or(r.delivered, r.Done, from)).Next(after)
 	scheduleEnded := due.IsZero() || untilEnd(r.job, due).Before(due)
-	awaitsUpstream := r.job.Spec.After != "" && due.After(LastQueued(r.Lock))
+	awaitsUpstream := r.job.Spec.After != "" && due.After(r.Lock.LastQueued)
 	if scheduleEnded || awaitsUpstream {
 		return false
 	}

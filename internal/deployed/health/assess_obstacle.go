@@ -32,7 +32,7 @@ func Obstacle(j catalog.Job, s control.State, watched history.Watched) string {
 // withObstacle makes an obstacle the job's Failure, and the Cause of an overdue tick. It ignores the obstacle
 // of a job that is paused or has invalid settings, because such a job cannot run anyway.
 func (r Report) withObstacle(watched history.Watched) Report {
-	if r.job.Problem == "" && !PauseInEffect(r.Lock) {
+	if r.job.Problem == "" && !r.Lock.PauseInEffect {
 		r.Obstacle = Obstacle(r.job, r.Lock, watched)
 	}
 	r.Failure = cmp.Or(r.Obstacle, r.Failure)

@@ -17,7 +17,7 @@ func TestSkipEndsFailureOfIdleJob(t *testing.T) {
 		{"skip after the run", func(r *Report) { r.watched.Edited = clockAt(6) }, true},
 		{"run after the skip", func(r *Report) { r.watched.Edited = clockAt(4) }, false},
 		{"held", func(r *Report) { r.Lock.Owner = "owner" }, false},
-		{"paused", func(r *Report) { r.Lock.Rests = true }, false},
+		{"paused", func(r *Report) { r.Lock.PauseInEffect = true }, false},
 		{"unfinished tick", func(r *Report) { r.Lock.Chain = &control.Chain{} }, false},
 		{"no run", func(r *Report) { r.Lock.Prev = nil }, false},
 		{"gap without a start", func(r *Report) { r.Lock.Gap.From = time.Time{} }, false},

@@ -49,7 +49,7 @@ func TestManualRunBeforeEditCoversOnlyNewestDueTime(t *testing.T) {
 		"scheduled run":              {events.KindRule, 17, 17, 20, nil, both},
 	} {
 		watched := editedToRate
-		watched.Rhythm = fmt.Sprintf("rate(%d minutes) ", c.rate)
+		watched.Fingerprint = fmt.Sprintf("rate(%d minutes) ", c.rate)
 		run := events.RunEnded{Header: events.Header{Tick: minuteAt(c.tick), At: minuteAt(c.ran)}, Since: minuteAt(5), Marked: true, TickSource: c.source}
 		entries := append(failedRuns(both...), history.Entry{Detail: run})
 		stored := EncodedLedger{Record: marshal(ledger{Completed: c.reruns})}
@@ -74,7 +74,7 @@ func TestManualRunDoesNotCoverFailureOfAnotherSchedule(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := events.RunEnded{Header: events.Header{Tick: minuteAt(27), At: minuteAt(27)}, Since: minuteAt(0), Marked: true, TickSource: events.KindManual}
 			entries := append(failedRuns(minuteAt(22)), history.Entry{Detail: run})
-			watched := history.Watched{Rhythm: fingerprint, Changed: minuteAt(30), Tracked: minuteAt(0)}
+			watched := history.Watched{Fingerprint: fingerprint, Changed: minuteAt(30), Tracked: minuteAt(0)}
 			stored := EncodedLedger{Record: marshal(ledger{Schedule: cronEveryHour})}
 
 			report := Report{watched: watched, at: minuteAt(30)}
@@ -104,7 +104,7 @@ func TestEditListsSlippedTickOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			before := ledger{ticks: tickList{{due: c.recorded, cause: CauseFailed, times: timetableOf(c.from, true)}}.pack()}
 			watched := editedToRate
-			watched.Rhythm = c.to
+			watched.Fingerprint = c.to
 			e, _ := LedgerEventOf(events.RunEnded{Header: events.Header{Tick: secondAt(25, 58)}, Since: secondAt(10, 58), Marked: true, TickSource: events.KindRule})
 
 			stored := e.Apply(before.encode(minuteAt(24)), watched, Records{History: failedRuns(c.failed...)}, minuteAt(30))
@@ -125,7 +125,7 @@ func TestEditKeepsFailureNextToPausedTick(t *testing.T) {
 
 // An hourly rule now fires every minute, but no check has seen that. Minute 0 fails, and the next two complete.
 func TestUnseenEditDoesNotCompleteFailedTick(t *testing.T) {
-	watched := history.Watched{Rhythm: cronEveryHour, Tracked: minuteAt(-120)}
+	watched := history.Watched{Fingerprint: cronEveryHour, Tracked: minuteAt(-120)}
 	entries := failedRuns(secondAt(0, 30))
 
 	var stored EncodedLedger
@@ -138,14 +138,14 @@ func TestUnseenEditDoesNotCompleteFailedTick(t *testing.T) {
 		since = tick
 	}
 
-	watched = history.Watched{Rhythm: "cron(* * * * ? *)", Changed: minuteAt(3), Tracked: minuteAt(3)}
+	watched = history.Watched{Fingerprint: "cron(* * * * ? *)", Changed: minuteAt(3), Tracked: minuteAt(3)}
 	report := Report{watched: watched, at: minuteAt(3)}
 	wantListed(t, report.LedgerAfterReplay(stored, entries), watched, minuteAt(0))
 }
 
 // The ticks of minutes 5 and 10 fail. The rate then restarts, and completes a minute after an old due time.
 func TestRestartedRateKeepsFailuresApart(t *testing.T) {
-	watched := history.Watched{Rhythm: "rate(5 minutes) ", Changed: minuteAt(-60), Tracked: minuteAt(-60)}
+	watched := history.Watched{Fingerprint: "rate(5 minutes) ", Changed: minuteAt(-60), Tracked: minuteAt(-60)}
 	before := events.RunEnded{Header: events.Header{Tick: minuteAt(0)}, Since: minuteAt(-5), Marked: true, TickSource: events.KindRule}
 	entries := append(failedRuns(secondAt(5, 1), secondAt(9, 59)), history.Entry{Detail: before})
 

@@ -43,7 +43,7 @@ func TestManualRunGivesRateNoPhase(t *testing.T) {
 }
 
 func TestCompletionOfNextTickMissesNothing(t *testing.T) {
-	watched := history.Watched{Rhythm: cronEveryHour, Tracked: clockAt(0)}
+	watched := history.Watched{Fingerprint: cronEveryHour, Tracked: clockAt(0)}
 	e := LedgerEvent{Since: clockAt(1), Tick: clockAt(2), advances: true, scheduled: true}
 	if ticks := e.missedTicks(timetableOf(cronEveryHour, false), watched, Records{}, clockAt(2)); len(ticks) > 0 {
 		t.Errorf("missed ticks = %+v, want none", ticks)
@@ -52,7 +52,7 @@ func TestCompletionOfNextTickMissesNothing(t *testing.T) {
 
 func TestManualTickIsNotLateDelivery(t *testing.T) {
 	const everyMinute = "cron(* * * * ? *)"
-	watched := history.Watched{Rhythm: everyMinute, Tracked: clockAt(0)}
+	watched := history.Watched{Fingerprint: everyMinute, Tracked: clockAt(0)}
 	for scheduled, want := range map[bool]int{true: 0, false: 1} {
 		e := LedgerEvent{Since: clockAt(1).Add(50 * time.Second), Tick: clockAt(1).Add(125 * time.Second), scheduled: scheduled}
 		if got := e.missedTicks(timetableOf(everyMinute, true), watched, Records{}, clockAt(2)); len(got) != want {
@@ -71,13 +71,13 @@ func TestLateCompletionDoesNotHideEarlierFailure(t *testing.T) {
 		return e
 	}
 
-	watched := history.Watched{Rhythm: everyFiveMinutes, Tracked: clockAt(0)}
+	watched := history.Watched{Fingerprint: everyFiveMinutes, Tracked: clockAt(0)}
 	late := storedRange{First: at(10).UnixMilli(), Last: at(10).UnixMilli(), Cause: CauseFailed, Schedule: everyFiveMinutes}
 	stored := EncodedLedger{Record: marshal(ledger{Ranges: []storedRange{late}})}
 	stored = completion(10, 15).Apply(stored, watched, Records{}, at(22))
 	stored = completion(5, 10).Apply(stored, watched, Records{}, at(22))
 
-	watched = history.Watched{Rhythm: cronEveryHour, Tracked: at(30), Changed: at(30)}
+	watched = history.Watched{Fingerprint: cronEveryHour, Tracked: at(30), Changed: at(30)}
 	failure := events.RunStarted{Header: events.Header{Tick: at(0)}, TickSource: events.KindSchedule}
 	stored = completion(-5, 5).Apply(stored, watched, Records{History: []history.Entry{{Detail: failure}}}, at(31))
 

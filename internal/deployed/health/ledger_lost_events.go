@@ -32,7 +32,7 @@ func (r Report) WithLostEvents(entries []history.Entry) Report {
 
 	neverPaused := r.watched // otherwise a later pause would explain every tick
 	neverPaused.Since = neverPaused.Changed
-	neverPaused.Rests = false
+	neverPaused.Paused = false
 
 	l := r.ledger // this copy starts without missed ticks
 	for _, e := range completionsIn(entries, r.Done) {

@@ -53,7 +53,7 @@ func TestPage(t *testing.T) {
 			want: health.Page{Tick: noon, Deadline: at(7), Due: true},
 		},
 		"paused": {
-			lock: control.State{Tick: at(-60), Prev: failed(noon, 3), Rests: true, Paused: &control.Pause{By: "ann"}}, now: 30,
+			lock: control.State{Tick: at(-60), Prev: failed(noon, 3), PauseInEffect: true, Paused: &control.Pause{By: "ann"}}, now: 30,
 		},
 		"cannot run": {
 			edit: func(j *catalog.Job) { j.Problem = "invalid settings" }, lock: completed(0), now: 1,

@@ -18,7 +18,7 @@ func TestMayPrecedeEdit(t *testing.T) {
 		"new schedule has fired":     {75, 90, 100, false},
 		"old schedule was due again": {60, 105, 130, false},
 	} {
-		stored := history.Watched{Rhythm: cronEveryHour, Changed: minuteAt(0)}
+		stored := history.Watched{Fingerprint: cronEveryHour, Changed: minuteAt(0)}
 		if got := MayPrecedeEdit(minuteAt(c.due), stored, failedRuns(minuteAt(c.delivered)), minuteAt(c.now)); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}

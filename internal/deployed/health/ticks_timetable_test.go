@@ -15,7 +15,7 @@ import (
 )
 
 // editedToRate is the monitoring state of a job whose schedule was replaced in minute 25.
-var editedToRate = history.Watched{Rhythm: "rate(20 minutes) ", Changed: minuteAt(25), Since: minuteAt(25), Tracked: minuteAt(25)}
+var editedToRate = history.Watched{Fingerprint: "rate(20 minutes) ", Changed: minuteAt(25), Since: minuteAt(25), Tracked: minuteAt(25)}
 
 // ticksAfterEdit completes the first tick of the new schedule, and returns the missed ticks. The failed
 // ticks are in ascending order.
@@ -99,7 +99,7 @@ func TestEveryMinuteEditKeepsFailedTicks(t *testing.T) {
 		}
 		entries = append(entries, history.Entry{Detail: completion})
 		changed := minuteAt(c.changed)
-		watched := history.Watched{Rhythm: c.schedule, Changed: changed, Since: changed, Tracked: changed}
+		watched := history.Watched{Fingerprint: c.schedule, Changed: changed, Since: changed, Tracked: changed}
 		e, _ := LedgerEventOf(completion)
 		now := minuteAt(41)
 		for _, order := range []string{"oldest first", "newest first"} {

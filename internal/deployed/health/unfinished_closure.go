@@ -103,7 +103,7 @@ func (r Report) withClosures(all Closures) Report {
 	r.Closures = all
 	var lastApplied *Closure
 	// A closure cannot end a failure that comes from the settings, an unfinished tick or an invalid pause.
-	failsByRun := r.Failure != "" && r.job.Problem == "" && !LongTickUnfinished(r.Lock) && !PauseInEffect(r.Lock)
+	failsByRun := r.Failure != "" && r.job.Problem == "" && !LongTickUnfinished(r.Lock) && !r.Lock.PauseInEffect
 	run := r.lastEndedRun()
 	if failsByRun && r.closable(run.Tick) {
 		c, found := all.Of(run.Tick)

@@ -134,7 +134,7 @@ func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record
 		// as missed.
 		if r.State == alert.Disappeared {
 			off := func(w history.Watched) history.Watched {
-				return history.Watched{Rhythm: overdue.Disabled, Tracked: w.Tracked}
+				return history.Watched{Fingerprint: overdue.Disabled, Tracked: w.Tracked}
 			}
 			if _, err := o.History.UpdateWatched(ctx, r.Job.Name, off); err != nil {
 				return err

@@ -371,7 +371,7 @@ func (f *stepped) forget(j catalog.Job) {
 	f.Helper()
 	w, err := f.History.Watched(f.Context(), j.Spec.Name)
 	f.Must(err)
-	f.Must(f.History.Watch(f.Context(), j.Spec.Name, history.Watched{Rhythm: w.Rhythm, Changed: w.Changed, Since: w.Since}))
+	f.Must(f.History.Watch(f.Context(), j.Spec.Name, history.Watched{Fingerprint: w.Fingerprint, Changed: w.Changed, Since: w.Since}))
 }
 
 func (f *stepped) contains(text string, words ...string) {

@@ -227,7 +227,7 @@ func (o *Observer) recordControl(ctx context.Context, detail events.Detail) erro
 		case w.Since.IsZero(): // the job is not monitored yet, so leave the state to the first poll
 		case resumed && change.At.After(w.Since):
 			w.Since = change.At
-			w.Rests = false // no longer paused
+			w.Paused = false // no longer paused
 		case !resumed && change.At.After(w.Edited):
 			w.Edited = change.At
 		}

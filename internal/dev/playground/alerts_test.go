@@ -76,7 +76,7 @@ func TestObserverIgnoresTicksBetweenSessions(t *testing.T) {
 	p, ctx := mustOpen(t, o)
 	alerts(ctx, t, p)
 	saved, err := p.history.Watched(ctx, "counter")
-	if err != nil || saved.Rhythm == "" {
+	if err != nil || saved.Fingerprint == "" {
 		t.Fatalf("monitoring state %+v, error %v", saved, err)
 	}
 	saved.Since = saved.Since.AddDate(0, -2, 0)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -215,7 +214,7 @@ func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, be
 	if err != nil {
 		return run, causeOf(stoppable, err)
 	}
-	if health.PauseInEffect(state) {
+	if state.PauseInEffect {
 		return run, errors.New("the job is paused: resume it first")
 	}
 	if len(state.Partitions) > 0 { // each partition has its own lock, so acquiring the job's lock would not exclude them

@@ -261,7 +261,7 @@ func (p *Playground) restartMonitoring(ctx context.Context) {
 	for _, j := range p.jobs().current {
 		saved, err := p.history.Watched(ctx, j.Spec.Name)
 		if err == nil && health.Monitored(saved) {
-			err = p.history.Watch(ctx, j.Spec.Name, history.Watched{Rhythm: overdue.Disabled})
+			err = p.history.Watch(ctx, j.Spec.Name, history.Watched{Fingerprint: overdue.Disabled})
 		}
 		p.reportObserver(ctx, err)
 	}

@@ -37,7 +37,7 @@ func StopTick(ctx context.Context, c *operator.Client, j catalog.Job, seen contr
 		return Changed{}, c.ExplainUpdate(err)
 	}
 	text := fmt.Sprintf("Tick %s of %s is stopped. Runs in progress end at their next heartbeat. The work continues at the next tick, or when you run `resume`.", show.Moment(seen.Chain.Tick, operator.Zone(j)), seen.Job)
-	if !health.PauseInEffect(seen) {
+	if !seen.PauseInEffect {
 		text += " To keep the job stopped, use `pause`."
 	}
 	return publish(ctx, c, Changed{Text: text}, events.ControlChanged{

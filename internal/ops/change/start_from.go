@@ -34,12 +34,12 @@ func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator
 	}
 
 	effect := fmt.Sprintf("%s will continue after %s, the last completed tick of %s", e.Seen.Job, e.moment(old.Tick), oldName)
-	if !health.PauseInEffect(old) {
+	if !old.PauseInEffect {
 		effect += fmt.Sprintf(". If %s is still deployed, pause it first, or both jobs can do the same work", oldName)
 	}
 	// The edit's event wakes the observer, which retries a rejected tick or takes a tick from the upstream jobs.
 	mayHaveWork := health.LongTickUnfinished(e.Seen) || e.Job.Spec.After != ""
-	if mayHaveWork && !health.PauseInEffect(e.Seen) {
+	if mayHaveWork && !e.Seen.PauseInEffect {
 		effect += fmt.Sprintf(". %s can then run immediately, without waiting for its next tick", e.Seen.Job)
 	}
 	if err := e.Confirm(effect); err != nil {

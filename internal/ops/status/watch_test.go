@@ -35,9 +35,9 @@ func TestChangesAreInCausalOrder(t *testing.T) {
 			before: held, now: control.State{Token: 3, Tick: one, Owner: "b", Run: run("b", two, ""), Prev: run("a", two, "")},
 		},
 		"another client releases": {before: control.State{Owner: "x", Token: 2}, now: control.State{Token: 2}},
-		"paused":                  {before: free, now: control.State{Token: 1, Tick: one, Rests: true, Paused: &control.Pause{By: "jane", Why: "x", At: one}}},
-		"resumed":                 {before: control.State{Rests: true}, now: control.State{}},
-		"queued, stopped":         {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }()},
+		"paused":                  {before: free, now: control.State{Token: 1, Tick: one, PauseInEffect: true, Paused: &control.Pause{By: "jane", Why: "x", At: one}}},
+		"resumed":                 {before: control.State{PauseInEffect: true}, now: control.State{}},
+		"queued, stopped":         {before: held, now: func() control.State { s := held; s.LastQueued, s.Stop = two, &control.Stop{Token: 2}; return s }()},
 	} {
 		golden.Text(t, strings.Join(changes(newSnapshot(catalog.Job{}, c.before, two.Add(c.was)), newSnapshot(catalog.Job{}, c.now, two.Add(c.is)), time.UTC), "\n"), name)
 	}
@@ -63,7 +63,7 @@ func TestChangesReportEachStepOfChainOnce(t *testing.T) {
 func TestTickThatCompletedBetweenPollsIsNotCalledQueued(t *testing.T) {
 	tick := at(t, "2026-12-17T01:00:00Z")
 	before := newSnapshot(catalog.Job{}, control.State{}, tick)
-	after := newSnapshot(catalog.Job{}, control.State{Tick: tick, Pending: tick}, tick)
+	after := newSnapshot(catalog.Job{}, control.State{Tick: tick, LastQueued: tick}, tick)
 	got := changes(before, after, time.UTC)
 	if !slices.EqualFunc(got, []string{"is completed"}, strings.Contains) {
 		t.Errorf("got %q, want only the completion", got)

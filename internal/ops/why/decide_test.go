@@ -96,7 +96,7 @@ func TestDecide(t *testing.T) {
 			f.State.Tick, f.State.Prev = tick2AM, &control.Record{Tick: tick2AM, Started: tick2AM.Add(time.Minute)}
 		}, why.Completed, ""},
 		"completed, and paused since": {func(f *why.Facts) {
-			f.State.Tick, f.State.Rests, f.State.Paused = tick2AM, true, &pause
+			f.State.Tick, f.State.PauseInEffect, f.State.Paused = tick2AM, true, &pause
 		}, why.Completed, ""},
 		"running": {func(f *why.Facts) { held(f, tick2AM, 3*time.Second) }, why.Running, "solotick watch report"},
 		"running without a heartbeat time": {func(f *why.Facts) {
@@ -114,7 +114,7 @@ func TestDecide(t *testing.T) {
 			held(f, tick2AM.Add(50*time.Minute), 26*time.Second)
 		}, why.Completed, "solotick run report --tick 2026-12-17T01:50:00Z"},
 		"completed, a later run has died, and the job is paused": {func(f *why.Facts) {
-			f.State.Tick, f.State.Rests, f.State.Paused = tick2AM, true, &pause
+			f.State.Tick, f.State.PauseInEffect, f.State.Paused = tick2AM, true, &pause
 			held(f, tick2AM.Add(50*time.Minute), time.Minute)
 		}, why.Completed, ""},
 		"completed, and forced again by a run that has died": {func(f *why.Facts) {
@@ -159,38 +159,38 @@ func TestDecide(t *testing.T) {
 			f.Remember(&control.Record{Tick: tick2AM, Started: tick2AM.Add(11 * time.Minute), RequestID: "q"})
 		}, why.Died, rerun},
 		"queued": {func(f *why.Facts) {
-			f.State.Pending = tick2AM
+			f.State.LastQueued = tick2AM
 			held(f, tick2AM.Add(-time.Hour), time.Second)
 		}, why.Queued, "solotick watch report"},
 		"queued for a dead holder": {func(f *why.Facts) {
-			f.State.Pending = tick2AM
+			f.State.LastQueued = tick2AM
 			held(f, tick2AM.Add(-time.Hour), time.Minute)
 		}, why.Queued, rerun},
-		"queued, and the lock is free": {func(f *why.Facts) { f.State.Pending = tick2AM }, why.Queued, rerun},
+		"queued, and the lock is free": {func(f *why.Facts) { f.State.LastQueued = tick2AM }, why.Queued, rerun},
 		"paused according to the history": {func(f *why.Facts) {
 			f.Runs = []events.Detail{ended("paused", func(r *events.RunEnded) { r.PausedBy, r.PausedWhy, r.PausedAt = "jane", "moving", pause.At })}
-			f.State.Rests, f.State.Paused = true, &pause
+			f.State.PauseInEffect, f.State.Paused = true, &pause
 		}, why.Paused, "solotick resume report"},
 		"paused then, resumed since": {func(f *why.Facts) {
 			f.Runs = []events.Detail{ended("paused", func(r *events.RunEnded) { r.PausedBy = "jane" })}
 		}, why.Paused, rerun},
-		"paused, without a run": {func(f *why.Facts) { f.State.Rests, f.State.Paused = true, &pause }, why.Paused, "solotick resume report"},
+		"paused, without a run": {func(f *why.Facts) { f.State.PauseInEffect, f.State.Paused = true, &pause }, why.Paused, "solotick resume report"},
 		"paused for longer than the job catches up": {func(f *why.Facts) {
-			f.State.Rests, f.State.Paused, f.NextSince = true, &pause, tick2AM.Add(-time.Minute)
+			f.State.PauseInEffect, f.State.Paused, f.NextSince = true, &pause, tick2AM.Add(-time.Minute)
 		}, why.Paused, "solotick resume report"},
 		"paused for a while": {func(f *why.Facts) {
 			short := pause
 			short.Until = now.Add(2 * time.Hour)
-			f.State.Rests, f.State.Paused = true, &short
+			f.State.PauseInEffect, f.State.Paused = true, &short
 		}, why.Paused, "solotick resume report"},
 		"paused after it was due": {func(f *why.Facts) {
 			late := pause
 			late.At = tick2AM.Add(time.Minute)
-			f.State.Rests, f.State.Paused = true, &late
+			f.State.PauseInEffect, f.State.Paused = true, &late
 		}, why.NoTrace, "solotick resume report"},
 		"failed, and paused since": {func(f *why.Facts) {
 			f.Runs = []events.Detail{ended("failed", nil)}
-			f.State.Rests, f.State.Paused = true, &pause
+			f.State.PauseInEffect, f.State.Paused = true, &pause
 		}, why.Failed, "solotick resume report"},
 		"skipped, and the other run is still running": {func(f *why.Facts) {
 			f.Runs = []events.Detail{ended("skipped", nil)}
@@ -216,7 +216,7 @@ func TestDecide(t *testing.T) {
 				return strings.Join(slices.Concat([]string{"solotick", args[0]}, args[2:], []string{"--", args[1]}), " ")
 			}
 		}, why.Skipped, "solotick watch -- report"},
-		"invalid pause record": {func(f *why.Facts) { f.State.Rests = true }, why.Paused, "solotick pause report --reason ..."},
+		"invalid pause record": {func(f *why.Facts) { f.State.PauseInEffect = true }, why.Paused, "solotick pause report --reason ..."},
 		"skipped": {func(f *why.Facts) {
 			f.Runs = []events.Detail{ended("skipped", func(r *events.RunEnded) { r.HeldBy, r.HeldSince = "stream-0", tick2AM.Add(-2*time.Hour) })}
 		}, why.Skipped, rerun},
@@ -363,7 +363,7 @@ func TestDecide(t *testing.T) {
 		}, why.Completed, ""},
 		"paused after the last run, without a tick": {func(f *why.Facts) {
 			f.Tick, f.Due, f.State.Prev = time.Time{}, false, manualRun("completed", "")
-			f.State.Rests, f.State.Paused = true, &pause
+			f.State.PauseInEffect, f.State.Paused = true, &pause
 		}, why.Paused, "solotick resume report"},
 		"held by a dead run, no schedule": {func(f *why.Facts) {
 			f.Tick, f.Due = time.Time{}, false

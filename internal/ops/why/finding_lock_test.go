@@ -9,7 +9,7 @@ import (
 
 func TestQueuedTickIsPendingAndNotStarted(t *testing.T) {
 	applies := func(f *Facts) bool {
-		f.State.Pending = clockAt(2)
+		f.State.LastQueued = clockAt(2)
 		return queued(f) != nil
 	}
 	checkRule(t, applies, []factsCase{

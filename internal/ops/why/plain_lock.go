@@ -26,7 +26,7 @@ func explainPlainLock(f *Facts) Diagnosis {
 	if release := f.State.Prev; release != nil {
 		d.Notes = append(d.Notes, fmt.Sprintf("An operator last released the lock at %s (%s).", f.words.Time(release.Ended), release.Err))
 	}
-	if health.PauseInEffect(f.State) {
+	if f.State.PauseInEffect {
 		d.Also = append(d.Also, f.command("resume").introduce("The lock has a pause, which only jobs obey. To remove the pause:"))
 	}
 	return d

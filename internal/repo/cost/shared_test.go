@@ -129,7 +129,7 @@ func (w *world) readsPerIdleCheck() float64 {
 func (w *world) readsPerCheck() float64 {
 	w.Helper()
 	ctx, name := w.Context(), w.spec.Name
-	watchErr := w.history.Watch(ctx, name, history.Watched{Rhythm: "rate(5 minutes)", Since: time.Now(), Changed: time.Now()})
+	watchErr := w.history.Watch(ctx, name, history.Watched{Fingerprint: "rate(5 minutes)", Since: time.Now(), Changed: time.Now()})
 	w.lock.reset()
 	w.observer.reset()
 	_, lookErr := control.New(w.locks).Look(ctx, name)

@@ -82,8 +82,8 @@ func TestLookAgreesWithRunsOnInvalidItems(t *testing.T) {
 					if c.notALock {
 						golden.Error(t, err)
 					} else {
-						if err != nil || state.Rests != (want == "paused" || strings.Contains(strings.Join(state.Faults, ""), `attribute "paused"`)) {
-							t.Errorf("Look: %s, Rests = %v, %v", state, state.Rests, err)
+						if err != nil || state.PauseInEffect != (want == "paused" || strings.Contains(strings.Join(state.Faults, ""), `attribute "paused"`)) {
+							t.Errorf("Look: %s, PauseInEffect = %v, %v", state, state.PauseInEffect, err)
 						}
 						golden.Text(t, strings.Join(append([]string{state.String()}, state.Faults...), "\n"))
 					}
@@ -118,11 +118,11 @@ func (w *world) commits(policy job.Policy) (singleton.Result, error) {
 func TestResumeAcceptsExpiredPause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.pause(control.Pause{By: "jane", Why: "an hour", Until: time.Now().Add(time.Hour)})
-		if now := w.look(); !now.Rests || !strings.Contains(now.String(), "the job is paused") {
+		if now := w.look(); !now.PauseInEffect || !strings.Contains(now.String(), "the job is paused") {
 			t.Errorf("%+v", now)
 		}
 		time.Sleep(time.Hour)
-		if now := w.look(); now.Rests || *now.Paused != p || !strings.Contains(now.String(), "expired") {
+		if now := w.look(); now.PauseInEffect || *now.Paused != p || !strings.Contains(now.String(), "expired") {
 			t.Errorf("%s", now)
 		}
 		if err := w.ctl.Resume(w.Context(), report.Name, p.ID); err != nil {

@@ -71,7 +71,7 @@ func TestLook(t *testing.T) {
 		it := w.item()
 		it["tick"], it["step"], it["cursor"], it["pending"] = s("x"), s("x"), s("x"), n("1764554400123")
 		w.put(it)
-		if got := w.look(); len(got.Faults) != 3 || got.Pending.UnixMilli() != 1764554400123 {
+		if got := w.look(); len(got.Faults) != 3 || got.LastQueued.UnixMilli() != 1764554400123 {
 			t.Errorf("faults %q, %+v", got.Faults, got)
 		}
 	})

@@ -149,7 +149,7 @@ func TestLogAndItemExplainIncompleteTick(t *testing.T) {
 			func(*world, time.Time) map[string]any { return nil },
 			nil,
 			func(s control.State, _, due time.Time) bool {
-				return !s.Held() && s.Tick.Equal(due) && s.Prev.Tick.Equal(due) && s.Prev.Outcome == "completed" && s.Paused == nil && s.Pending.IsZero()
+				return !s.Held() && s.Tick.Equal(due) && s.Prev.Tick.Equal(due) && s.Prev.Outcome == "completed" && s.Paused == nil && s.LastQueued.IsZero()
 			},
 		},
 	} {

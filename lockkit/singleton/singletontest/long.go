@@ -86,7 +86,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 			return false, nil
 		}
 		s, err := control.New(d.Locks).Look(w.T.Context(), spec.Name)
-		hasRunnableWork := s.Chain != nil && !s.Rests && len(s.Faults) == 0
+		hasRunnableWork := s.Chain != nil && !s.PauseInEffect && len(s.Faults) == 0
 		active := hasRunnableWork && s.Chain.StoppedBy == "" && !s.Chain.Expired(time.Now())
 		if err != nil || (d.Observed && !active) {
 			return false, err
