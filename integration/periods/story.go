@@ -7,7 +7,6 @@ import (
 	"time"
 	_ "time/tzdata" // the tests need only Go
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -107,16 +106,6 @@ func Tick(deliver sequence.Deliver, at string) error {
 		return err
 	}
 	return deliver(singletontest.At(tick), func() error { return nil })
-}
-
-// Alternate switches between two versions of a job after each delivery. In a story, each version then
-// continues after the other, and reruns ticks of the other.
-func Alternate(next, other sequence.Deliver) sequence.Deliver {
-	return func(event events.Tick, fault func() error) error {
-		deliver := next
-		next, other = other, next
-		return deliver(event, fault)
-	}
 }
 
 // Through lists the periods from the first to the given one.

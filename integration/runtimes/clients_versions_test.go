@@ -6,13 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // otherWrapper responds as other releases do. The first path element names the release: "first"
@@ -66,28 +61,4 @@ func TestClientReportsOtherWrappers(t *testing.T) {
 			}
 		}
 	})
-}
-
-// A function can bundle the client of an earlier release, and get the current layer.
-func TestReleasedClientResumesItsLoops(t *testing.T) {
-	t.Parallel()
-	for scenario, written := range map[string]string{"last step": "111111", "items": "000000"} {
-		t.Run(scenario, func(t *testing.T) {
-			t.Parallel()
-			forEachClient(t, func(j *clientJob) {
-				source, err := exec.CommandContext(j.Context(), "git", "show", "6b16a115:clients/"+j.pick("python/solotick/__init__.py", "node/index.js")).Output()
-				j.must(err)
-				dir := j.TempDir()
-				j.must(os.WriteFile(filepath.Join(dir, j.pick("solotick.py", "solotick.js")), source, 0o600))
-				j.layer = []string{"PYTHONPATH=" + dir, "NODE_PATH=" + dir}
-				if res, out, _ := j.run(scenario, "CRASH_AT=c"); res.Outcome != singleton.Failed {
-					j.Fatalf("%+v; printed %q", res, out)
-				}
-				res, out, err := j.run(scenario, "CRASH_AT=b")
-				if res.Outcome != singleton.Completed || !res.Committed || strings.Contains(out, "caught") || j.written() != written {
-					j.Errorf("%+v, %v; wrote %s; printed %q", res, err, j.written(), out)
-				}
-			})
-		})
-	}
 }

@@ -68,42 +68,6 @@ func TestMonthlyRecipeBillsEachMonthOnce(t *testing.T) {
 	}
 }
 
-func (j *clientJob) addEarlierDailyRecipe() {
-	source, err := os.ReadFile("testdata/earlier_daily" + j.language.suffix)
-	j.must(err)
-	j.addModule("earlier", string(source))
-}
-
-func TestDailyRecipeCanReplaceEarlierRecipe(t *testing.T) {
-	t.Parallel()
-	forEachClient(t, func(j *clientJob) {
-		j.useRecipe()
-		j.addEarlierDailyRecipe()
-		api, url := j.startReports()
-		story := periods.Days()[0]
-		env := []string{url, "FIRST_DAY=" + story.First}
-
-		j.must(story.Run(periods.Alternate(j.deliverTo("earlier", env...), j.deliverTo("daily", env...)), api.Check))
-	})
-}
-
-// The earlier Python recipe accepted any ISO date. The calendar rejects such a value until it is corrected.
-func TestDailyRecipeLosesNoDayToEarlierFormOfFirstDay(t *testing.T) {
-	t.Parallel()
-	j := newClientJob(t, sdks(t)[0])
-	j.useRecipe()
-	j.addEarlierDailyRecipe()
-	api, url := j.startReports()
-	j.must(periods.Tick(j.deliverTo("earlier", url, "FIRST_DAY=20250328"), "2025-03-29T03:00:00Z"))
-
-	if periods.Tick(j.deliverTo("daily", url, "FIRST_DAY=20250328"), "2025-03-30T02:00:00Z") == nil {
-		t.Fatal("the run accepted 20250328")
-	}
-
-	j.must(periods.Tick(j.deliverTo("daily", url, "FIRST_DAY=2025-03-28"), "2025-03-31T02:00:00Z"))
-	j.must(api.Check([]string{"2025-03-28", "2025-03-29", "2025-03-30"}, 0))
-}
-
 // The process dies after the API has accepted the second of four reports.
 func TestDailyRecipeResumesAfterKill(t *testing.T) {
 	t.Parallel()

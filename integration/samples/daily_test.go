@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,50 +80,6 @@ func TestDailyRecipeSendsEachDayOnce(t *testing.T) {
 				})
 			})
 		}
-	}
-}
-
-// earlierDailyProgram is the recipe as it was before package period, without its validation. Users have
-// copies of it, so do not change it.
-func earlierDailyProgram(story periods.Story, api *periods.Reports) singletontest.Program {
-	first, _ := time.Parse(time.DateOnly, story.First)
-	zone, _ := time.LoadLocation(story.Zone)
-	endedDays := func(since, tick time.Time) (days []string) {
-		start := time.Date(since.Year(), since.Month(), since.Day(), 0, 0, 0, 0, time.UTC)
-		if start.Before(first) {
-			start = first
-		}
-		today := time.Date(tick.Year(), tick.Month(), tick.Day(), 0, 0, 0, 0, time.UTC)
-
-		for day := start; day.Before(today); day = day.AddDate(0, 0, 1) {
-			days = append(days, day.Format(time.DateOnly))
-		}
-		return days
-	}
-
-	return func(p *singletontest.Process) singleton.Work {
-		send := sender(p, api)
-		return func(ctx context.Context, run *solotick.Run) error {
-			return solotick.Items(ctx, run, solotick.Loop[string]{
-				List: func(_ context.Context, after string) ([]string, bool, error) {
-					days := endedDays(run.Since.In(zone), run.Tick.In(zone))
-					return slices.DeleteFunc(days, func(day string) bool { return day <= after }), false, nil
-				},
-				Key:    func(day string) string { return day },
-				Handle: func(ctx context.Context, day, _ string) error { return send(ctx, day, "report/"+day) },
-			})
-		}
-	}
-}
-
-func TestDailyRecipeCanReplaceEarlierRecipe(t *testing.T) {
-	for _, story := range periods.Days() {
-		singletontest.Test(t, func(w *singletontest.World) {
-			var api periods.Reports
-			earlier := sequence.InWorld(w, periodJobs[1], earlierDailyProgram(story, &api))
-			current := sequence.InWorld(w, periodJobs[1], dailyProgram(story, &api))
-			must(w.T, story.Run(periods.Alternate(earlier, current), api.Check))
-		})
 	}
 }
 

@@ -6,9 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
-
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/integration/periods"
@@ -40,37 +37,6 @@ func TestMonthlyRecipeBillsEachMonthOnce(t *testing.T) {
 	}
 }
 
-// earlierMonthlyProgram is the recipe as it was before package period, without its validation. Users have
-// copies of it, so do not change it.
-func earlierMonthlyProgram(story periods.Story) singletontest.Program {
-	first, _ := time.Parse("2006-01", story.First)
-	zone, _ := time.LoadLocation(story.Zone)
-
-	return func(p *singletontest.Process) singleton.Work {
-		return func(ctx context.Context, run *solotick.Run) error {
-			months := earlierEndedMonths(first, run.Since.In(zone), run.Tick.In(zone))
-			if len(months) == 0 {
-				return nil
-			}
-
-			return solotick.Pages(ctx, run, func(ctx context.Context, after solotick.Key) (writes []types.TransactWriteItem, next solotick.Key, err error) {
-				page, err := p.Client().Scan(ctx, &dynamodb.ScanInput{
-					TableName: new("customers"), ExclusiveStartKey: after, ConsistentRead: new(true),
-					Limit: new(int32(99 / len(months))),
-				})
-				if err != nil {
-					return nil, nil, err
-				}
-
-				for _, customer := range page.Items {
-					writes = append(writes, earlierFees(customer, months)...)
-				}
-				return writes, page.LastEvaluatedKey, nil
-			})
-		}
-	}
-}
-
 func earlierEndedMonths(first, since, tick time.Time) (months []string) {
 	start := time.Date(since.Year(), since.Month(), 1, 0, 0, 0, 0, time.UTC)
 	if start.Before(first) {
@@ -82,33 +48,6 @@ func earlierEndedMonths(first, since, tick time.Time) (months []string) {
 		months = append(months, month.Format("2006-01"))
 	}
 	return months
-}
-
-func earlierFees(customer map[string]types.AttributeValue, months []string) (fees []types.TransactWriteItem) {
-	last, hasLeft := customer["lastMonth"]
-	for _, month := range months {
-		if month < stringOf(customer["firstMonth"]) || (hasLeft && month > stringOf(last)) {
-			continue
-		}
-		fees = append(fees, types.TransactWriteItem{Update: &types.Update{
-			TableName:                 new("fees"),
-			Key:                       solotick.Key{"id": customer["id"], "month": &types.AttributeValueMemberS{Value: month}},
-			UpdateExpression:          new("SET cents = if_not_exists(cents, :price)"),
-			ExpressionAttributeValues: map[string]types.AttributeValue{":price": customer["price"]},
-		}})
-	}
-	return fees
-}
-
-func TestMonthlyRecipeCanReplaceEarlierRecipe(t *testing.T) {
-	for _, story := range periods.Months() {
-		singletontest.Test(t, func(w *singletontest.World) {
-			fees := periods.NewFees(w.T, w.Client())
-			earlier := sequence.InWorld(w, periodJobs[1], earlierMonthlyProgram(story))
-			current := sequence.InWorld(w, periodJobs[1], monthlyProgram(story))
-			must(w.T, story.Run(periods.Alternate(earlier, current), fees.Check))
-		})
-	}
 }
 
 func TestMonthlyRecipeSurvivesCrashes(t *testing.T) {

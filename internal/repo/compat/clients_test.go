@@ -27,7 +27,7 @@ func clientVersion(t *testing.T, manifest []byte) string {
 
 func readSource(t *testing.T, file string) []byte {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(library.dir, file))
+	text, err := os.ReadFile(filepath.Join(repository, file))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,15 +38,10 @@ func readSource(t *testing.T, file string) []byte {
 func TestChangedClientHasNewVersion(t *testing.T) {
 	for _, manifest := range clientManifests {
 		version := clientVersion(t, readSource(t, manifest))
-		for _, release := range allReleases {
-			if len(output(t, library.dir, "git", "ls-tree", release, manifest)) == 0 {
-				continue // the release had no such package
-			}
-			released := clientVersion(t, output(t, library.dir, "git", "show", release+":"+manifest))
-			changed := output(t, library.dir, "git", "diff", "--name-only", release, "--", path.Dir(manifest))
-			if version == released && len(changed) > 0 {
-				t.Errorf("raise the version in %s: release %s also had %s, and these files have changed:\n%s", manifest, release, version, changed)
-			}
+		released := clientVersion(t, output(t, repository, "git", "show", latest+":"+manifest))
+		changed := output(t, repository, "git", "diff", "--name-only", latest, "--", path.Dir(manifest))
+		if version == released && len(changed) > 0 {
+			t.Errorf("raise the version in %s: release %s also had %s, and these files have changed:\n%s", manifest, latest, version, changed)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/solotick/solotick/functions/manifest" //nolint:staticcheck // released programs use this import path
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // parameters holds a stack's Parameter Store entries and the manifest decoded from them.

@@ -11,49 +11,23 @@ import (
 	"testing/fstest"
 )
 
-const sampleProgram = `package program
-
-import lock "` + root + `/lockkit"
-
-var _ func() = lock.New
-var _ = map[bool]int{false: 0, lock.Max == whole(1): 1}
-var _ = func(v lock.State) {
-	_ = lock.State{Token: v.Token}
-	var _ *int64 = &v.Token
-}
-var _ func(*lock.Lease) = (*lock.Lease).Renew
-var _ = (*func())((*lock.Work)(nil))
-var _ lock.Client = (interface{ Get() })(nil)
-var _ func(lock.Work, lock.Client) = lock.Run
-`
-
 func TestRecordDeletesOnlySupersededRecordings(t *testing.T) {
 	const (
 		item    = `{"owner": "a-AACJPLNH3TRB4BY3", "rvn": "3CC2WNVRCGNMMZIFYZNKQSNFP7", "fence": 1}`
 		withIDs = `{"owner": "a-KN4B72QZDXEMUQV2", "rvn": "7NOGOYXMDPZUKAH5ETJSI5Y7LT", "fence": 1}`
 	)
-	edit := func(from, to string) string { return strings.ReplaceAll(sampleProgram, from, to) }
 
 	for name, c := range map[string]struct {
 		file, older, newer string
 		kept               bool
 	}{
-		"order of events":      {file: "tables.json", older: `{"a": {"events": [1, 2]}}`, newer: `{"a": {"events": [2, 1]}}`},
-		"missing event":        {file: "tables.json", older: `{"a": {"events": [1, 1]}}`, newer: `{"a": {"events": [1]}}`, kept: true},
-		"order in an item":     {file: "tables.json", older: `{"a": {"L": [1, 2]}}`, newer: `{"a": {"L": [2, 1]}}`, kept: true},
-		"other random IDs":     {file: "interrupted.json", older: item, newer: withIDs},
-		"another value":        {file: "interrupted.json", older: item, newer: strings.Replace(item, "1}", "2}", 1), kept: true},
-		"empty ID":             {file: "interrupted.json", older: item, newer: strings.Replace(item, "3CC2WNVRCGNMMZIFYZNKQSNFP7", "", 1), kept: true},
-		"another variable":     {file: "variables.json", older: `["SOLOTICK_RUN"]`, newer: `["SOLOTICK_JOB"]`, kept: true},
-		"added name":           {file: "program.go", older: sampleProgram, newer: sampleProgram + "var _ func() = lock.Open\n"},
-		"renamed import":       {file: "constructs.go", older: sampleProgram, newer: strings.NewReplacer("lock.", "kit.", "lock ", "kit ").Replace(sampleProgram)},
-		"another package":      {file: "program.go", older: sampleProgram, newer: edit("/lockkit", "/events"), kept: true},
-		"missing function":     {file: "constructs.go", older: sampleProgram, newer: edit("New", "Open"), kept: true},
-		"missing constant":     {file: "program.go", older: sampleProgram, newer: edit("Max", "Min"), kept: true},
-		"missing method":       {file: "program.go", older: sampleProgram, newer: edit("Renew", "Release"), kept: true},
-		"field without a type": {file: "program.go", older: sampleProgram, newer: edit("var _ *int64 = &v.Token", ""), kept: true},
-		"unchecked definition": {file: "program.go", older: sampleProgram, newer: edit("var _ = (*func())((*lock.Work)(nil))", ""), kept: true},
-		"unchecked interface":  {file: "program.go", older: sampleProgram, newer: edit("var _ lock.Client = (interface{ Get() })(nil)", ""), kept: true},
+		"order of events":  {file: "tables.json", older: `{"a": {"events": [1, 2]}}`, newer: `{"a": {"events": [2, 1]}}`},
+		"missing event":    {file: "tables.json", older: `{"a": {"events": [1, 1]}}`, newer: `{"a": {"events": [1]}}`, kept: true},
+		"order in an item": {file: "tables.json", older: `{"a": {"L": [1, 2]}}`, newer: `{"a": {"L": [2, 1]}}`, kept: true},
+		"other random IDs": {file: "interrupted.json", older: item, newer: withIDs},
+		"another value":    {file: "interrupted.json", older: item, newer: strings.Replace(item, "1}", "2}", 1), kept: true},
+		"empty ID":         {file: "interrupted.json", older: item, newer: strings.Replace(item, "3CC2WNVRCGNMMZIFYZNKQSNFP7", "", 1), kept: true},
+		"another variable": {file: "variables.json", older: `["SOLOTICK_RUN"]`, newer: `["SOLOTICK_JOB"]`, kept: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, contracts := oneRecording(t, c.file, c.older, c.newer)
@@ -80,13 +54,13 @@ func TestRecordChangesNothingAfterError(t *testing.T) {
 		"existing release": {release: "v1", passed: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir, contracts := oneRecording(t, "program.go", sampleProgram, sampleProgram)
+			dir, contracts := oneRecording(t, "tables.json", "{}", "{}")
 
 			if err := recordRelease(t, dir, c.release, contracts, func(*testing.T, recording) bool { return c.passed }); err == nil {
 				t.Error("got no error")
 			}
 
-			wantFiles(t, dir, "v1/program.go")
+			wantFiles(t, dir, "v1/tables.json")
 		})
 	}
 }

@@ -6,9 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -62,7 +59,7 @@ func deleteSuperseded(t *testing.T, older []recording, newer map[string][]byte) 
 		if err != nil {
 			return err
 		}
-		if !r.supersedes(t, newer[r.file], text) {
+		if !equalExceptChance(t, newer[r.file], text) {
 			continue
 		}
 
@@ -100,81 +97,5 @@ func sortEvents(value any) {
 		if list, ok := member.([]any); ok && slices.Contains([]string{"events", "history", "entries"}, key) {
 			slices.SortFunc(list, func(a, b any) int { return strings.Compare(show(a), show(b)) })
 		}
-	}
-}
-
-// usesAllNames reports whether the newer program uses every name that the older program uses. If both
-// compile, they then require the same types. A new program can lack a name that is still exported,
-// because it cannot spell a type that has moved to an internal package.
-func usesAllNames(t *testing.T, newer, older []byte) bool {
-	t.Helper()
-	used := namesIn(t, newer)
-	for name := range namesIn(t, older) {
-		if !used[name] {
-			return false
-		}
-	}
-	return true
-}
-
-// namesIn returns solotick's names in a generated program, as PATH.NAME or PATH.TYPE.MEMBER. A check of a
-// type's definition counts as another name, because the type can also appear without that check.
-func namesIn(t *testing.T, source []byte) map[string]bool {
-	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	scope := map[string]string{}
-	for _, spec := range file.Imports {
-		scope[spec.Name.Name] = strings.Trim(spec.Path.Value, `"`)
-	}
-
-	names := map[string]bool{}
-	add := func(e ast.Expr, suffix string) {
-		if name := fullName(scope, e); strings.HasPrefix(name, root) {
-			names[name+suffix] = true
-		}
-	}
-
-	ast.Inspect(file, func(node ast.Node) bool {
-		switch node := node.(type) {
-		case *ast.Field: // a parameter whose fields the next lines use
-			for _, parameter := range node.Names {
-				if parameter.Name == "v" {
-					scope["v"] = fullName(scope, node.Type)
-				}
-			}
-		case *ast.KeyValueExpr: // a struct literal does not check a field's type
-			_, isField := node.Key.(*ast.Ident)
-			return !isField
-		case *ast.CallExpr: // checks an underlying type
-			add(node.Fun, " in a conversion")
-		case *ast.ValueSpec: // checks an interface's methods
-			add(node.Type, " in a declaration")
-		case *ast.SelectorExpr:
-			add(node, "")
-		}
-		return true
-	})
-	return names
-}
-
-// fullName returns the name in an expression, with its first identifier replaced from scope.
-func fullName(scope map[string]string, e ast.Expr) string {
-	switch e := ast.Unparen(e).(type) {
-	case *ast.Ident:
-		return scope[e.Name]
-	case *ast.SelectorExpr:
-		return fullName(scope, e.X) + "." + e.Sel.Name
-	case *ast.StarExpr:
-		return fullName(scope, e.X)
-	case *ast.IndexExpr:
-		return fullName(scope, e.X)
-	case *ast.IndexListExpr:
-		return fullName(scope, e.X)
-	default:
-		return ""
 	}
 }

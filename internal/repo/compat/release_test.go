@@ -10,6 +10,9 @@ import (
 	"testing"
 )
 
+// latest is the latest release, as a Git revision.
+const latest = "fbea92e6"
+
 var record = flag.String("record", "", "if the checks pass, record the working tree in testdata as this `release`, and delete the recordings that it supersedes")
 
 // A contract is one part of the public interface, recorded in one file per release.
@@ -19,13 +22,10 @@ type contract struct {
 	write func(t *testing.T) []byte
 	// check compares the current behavior with a release's recording.
 	check func(t *testing.T, file string)
-	// supersedes reports whether a newer recording checks everything that an older recording does.
-	supersedes func(t *testing.T, newer, older []byte) bool
 }
 
 func contracts() []contract {
 	return []contract{
-		programOf(library, "program.go"),
 		jsonContract("tables.json", writeTables, readTables),
 		jsonContract("interrupted.json", writeInterrupted, readInterrupted),
 		jsonContract("results.json", writeResults, readResults),
@@ -34,7 +34,6 @@ func contracts() []contract {
 		jsonContract("schemas.json", schemas, readSchemas),
 		jsonContract("variables.json", writeVariables, readVariables),
 		jsonContract("terminal.json", writeTerminal, readTerminal),
-		programOf(constructs, "constructs.go"),
 	}
 }
 
@@ -58,7 +57,6 @@ func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *
 			}
 			check(t, recorded)
 		},
-		supersedes: equalExceptChance,
 	}
 }
 
@@ -113,9 +111,8 @@ func TestCompatibleWithReleases(t *testing.T) {
 }
 
 func TestNoRecordingIsMissing(t *testing.T) {
-	newest := allReleases[len(allReleases)-1]
 	for _, c := range contracts() {
-		if _, err := os.Stat(filepath.Join("testdata", newest, c.file)); err != nil {
+		if _, err := os.Stat(filepath.Join("testdata", latest, c.file)); err != nil {
 			t.Error(err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // schemas returns the published event schemas.
 func schemas(t *testing.T) map[string]json.RawMessage {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(library.dir, "events", "schema", "*.json"))
+	files, err := filepath.Glob(filepath.Join(repository, "events", "schema", "*.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("there are no schemas: %v", err)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/functions/history" //nolint:staticcheck // released programs use this import path
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -36,8 +36,7 @@ func completes(context.Context, *singleton.Run) error { return nil }
 var scenarios = map[string]func(w *world){
 	"completed": func(w *world) {
 		w.run(0, "", completes)
-		_, err := w.keeps.WatchedSince(w.Context(), report.Name)
-		w.must(err)
+		w.watch(w.keeps)
 	},
 	"failed": func(w *world) {
 		w.run(0, "", completes)
@@ -126,6 +125,18 @@ func (w *world) failRerun(since, tick time.Duration) {
 		w.must(run.Checkpoint(ctx, "page 2"))
 		return errors.New("no space")
 	})
+}
+
+// watch starts to monitor the job unless that has happened, and returns the time of the start.
+func (w *world) watch(store *history.Store) time.Time {
+	watched, err := store.UpdateWatched(w.Context(), report.Name, func(state history.Watched) history.Watched {
+		if state.Since.IsZero() {
+			state.Since = time.Now().Truncate(time.Millisecond)
+		}
+		return state
+	})
+	w.must(err)
+	return watched.Since.UTC()
 }
 
 func (w *world) must(err error) {
@@ -230,9 +241,7 @@ var readers = map[string]func(w *world) any{
 		w.must(err)
 		entries, err := keeps.List(w.Context(), report.Name, history.Query{})
 		w.must(err)
-		since, err := keeps.WatchedSince(w.Context(), report.Name)
-		w.must(err)
-		return map[string]any{"entries": exportedFields(entries), "since": since.UTC()}
+		return map[string]any{"entries": exportedFields(entries), "since": w.watch(keeps)}
 	},
 	"events": func(w *world) any {
 		all := []any{}

@@ -119,12 +119,12 @@ func kinds(v any) any {
 func build(t *testing.T) string {
 	t.Helper()
 	// With a constant path, Go links the CLI once instead of once for each release.
-	program, err := filepath.Abs(filepath.Join(library.dir, "build", "compat", "solotick"))
+	program, err := filepath.Abs(filepath.Join(repository, "build", "compat", "solotick"))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	output(t, library.dir, "go", "build", "-o", program, "./cmd/solotick")
+	output(t, repository, "go", "build", "-o", program, "./cmd/solotick")
 	return program
 }
 

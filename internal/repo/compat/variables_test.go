@@ -28,7 +28,7 @@ func findVariables(t *testing.T) variables {
 	t.Helper()
 	const command = root + "/cmd/solotick"
 	var functions []string
-	for _, p := range list(t, library.dir, "./...") {
+	for _, p := range list(t, repository, "./...") {
 		if p.Name == "main" && p.ImportPath != command && !isInternal(p.ImportPath) {
 			functions = append(functions, p.ImportPath)
 		}
@@ -57,7 +57,7 @@ func readVariables(t *testing.T, recorded variables) {
 func named(t *testing.T, programs ...string) []string {
 	t.Helper()
 	found := map[string]bool{}
-	for _, p := range list(t, library.dir, append([]string{"-deps"}, programs...)...) {
+	for _, p := range list(t, repository, append([]string{"-deps"}, programs...)...) {
 		if p.ImportPath != root && !strings.HasPrefix(p.ImportPath, root+"/") {
 			continue
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/functions/history" //nolint:staticcheck // released programs use this import path
+	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
