@@ -31,7 +31,7 @@ type Run = singleton.Run
 
 // Start serves a job's Lambda invocations and never returns. Call it last in main.
 //
-// The work argument is the job's handler, which processes the interval (run.Since, run.Tick].
+// The work argument is the job's handler, which processes the time in [singleton.Run.Interval].
 // Returning nil completes the tick. The context is canceled if the run loses its lease, is
 // stopped or runs out of time. The handler must then return promptly, and the tick stays
 // incomplete. See [singleton.Work].

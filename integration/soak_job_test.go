@@ -19,6 +19,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	local "github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
@@ -29,7 +30,7 @@ func recordInterval(ctx context.Context, run *singleton.Run) error {
 	time.Sleep(time.Duration(run.Token()%8) * lease / 16)
 	return run.Commit(ctx, types.TransactWriteItem{Put: &types.Put{
 		TableName: aws.String(os.Getenv(tableEnv)), ConditionExpression: aws.String("attribute_not_exists(pk)"),
-		Item: map[string]types.AttributeValue{"pk": intervals, "sk": sortableTime(run.Tick), "since": sortableTime(run.Since)},
+		Item: map[string]types.AttributeValue{"pk": intervals, "sk": sortableTime(run.Tick), "since": sortableTime(runtest.Since(run))},
 	}})
 }
 

@@ -70,7 +70,7 @@ func reserved() []string {
 	return []string{
 		AttrType, AttrOwner, AttrVersion, AttrFence, AttrLease, AttrHolder, AttrAt, AttrUntil,
 		AttrRun, AttrPrev, AttrTick, AttrStart, AttrGap, AttrPending, AttrStep, AttrCursor, AttrStop, AttrPaused, AttrChain, AttrRetry, AttrRerun, AttrWaiting,
-		"fired", "ignored", "redo", "restart", "skipped", "undone", "upstream", // defined in singleton/internal/wire
+		"fired", "ignored", "moved", "nostart", "redo", "restart", "skipped", "stated", "undone", "upstream", // defined in singleton/internal/wire
 	}
 }
 

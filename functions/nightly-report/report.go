@@ -42,7 +42,14 @@ var errNoTick = errors.New(`a report requires a tick: pass --tick 2026-12-01T02:
 // work totals the orders and saves a checkpoint after each page. After a crash or timeout, the
 // next run repeats at most one page. One transaction writes the report and completes the tick.
 func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
-	if run.Tick.IsZero() || run.Since.IsZero() {
+	if run.Tick.IsZero() {
+		return errNoTick
+	}
+	since, _, err := run.Interval()
+	if err != nil {
+		return err
+	}
+	if since.IsZero() {
 		return errNoTick
 	}
 
@@ -57,7 +64,7 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 		}
 		first = false
 
-		next, last, err := r.addPage(ctx, run, stored)
+		next, last, err := r.addPage(ctx, run, since, stored)
 		if err != nil {
 			return nil, sums{}, err
 		}
@@ -72,9 +79,9 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 
 // addPage reads the next page of orders and adds it to the totals in s. It reads past days
 // without orders, to avoid a checkpoint for each empty day.
-func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (next sums, last bool, err error) {
+func (r *reporter) addPage(ctx context.Context, run *singleton.Run, since time.Time, s sums) (next sums, last bool, err error) {
 	if s == (sums{}) {
-		if s, err = r.begin(ctx, run); err != nil {
+		if s, err = r.begin(ctx, since, run.Tick); err != nil {
 			return s, false, err
 		}
 	}
@@ -93,10 +100,10 @@ func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (nex
 
 // begin returns empty totals that start at the beginning of the run's interval. A forced rerun
 // of a completed tick reuses the interval of the original report.
-func (r *reporter) begin(ctx context.Context, run *singleton.Run) (sums, error) {
-	first, found, err := r.reports.find(ctx, run.Tick)
+func (r *reporter) begin(ctx context.Context, since, tick time.Time) (sums, error) {
+	first, found, err := r.reports.find(ctx, tick)
 	if err != nil || found {
 		return newSums(first.After), err
 	}
-	return newSums(run.Since.Add(-orders.SettleTime)), nil
+	return newSums(since.Add(-orders.SettleTime)), nil
 }

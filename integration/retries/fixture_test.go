@@ -14,6 +14,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/solotick/solotick/internal/cli"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/period"
@@ -96,7 +97,7 @@ func (e *export) sqlPages(ctx context.Context, run *singleton.Run) error {
 func (e *export) hours(ctx context.Context, run *singleton.Run) error {
 	calendar := period.Calendar{Unit: period.Hour, TimeZone: "UTC", First: "2000-01-01T00"}
 	return calendar.Each(ctx, run, func(_ context.Context, hour period.Period) error {
-		return e.write(hour.Start.Hour() - run.Since.Hour())
+		return e.write(hour.Start.Hour() - runtest.Since(run).Hour())
 	})
 }
 

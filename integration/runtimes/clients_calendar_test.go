@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/period"
@@ -92,12 +93,12 @@ func randomCalendar(random *rand.Rand) (period.Calendar, *singleton.Run) {
 	if since.After(tick) {
 		since, tick = tick, since
 	}
-	return calendar, &singleton.Run{Since: since, Tick: tick}
+	return calendar, singleton.NewRun(since, tick)
 }
 
 // calendarCase returns Go's result in the format of the shared cases.
 func calendarCase(calendar period.Calendar, run *singleton.Run) map[string]any {
-	c := map[string]any{"name": calendar.First, "unit": calendar.Unit, "timeZone": calendar.TimeZone, "first": calendar.First, "since": run.Since, "tick": run.Tick}
+	c := map[string]any{"name": calendar.First, "unit": calendar.Unit, "timeZone": calendar.TimeZone, "first": calendar.First, "since": runtest.Since(run), "tick": run.Tick}
 	periods, err := calendar.Ended(run)
 	if err != nil {
 		c["error"] = "invalid first"

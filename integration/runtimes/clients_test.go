@@ -13,6 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -21,7 +22,7 @@ func TestClientDescribesRunAndCommits(t *testing.T) {
 	forEachClient(t, func(j *clientJob) {
 		var want string
 		res, out, err := j.runWith(j.Context(), "info", nil, func(ctx context.Context, run *singleton.Run) context.Context {
-			want = fmt.Sprintf("%d %d %d 0/1 -", run.Tick.UnixMilli(), run.Since.UnixMilli(), run.Token())
+			want = fmt.Sprintf("%d %d %d 0/1 -", run.Tick.UnixMilli(), runtest.Since(run).UnixMilli(), run.Token())
 			return ctx
 		})
 		if err != nil || out != want || !res.Committed || res.Counts["orders"] != 7 || j.written() != "110000" {

@@ -3,8 +3,6 @@
 //
 // Each invoice must be stored before its due time, because no later run looks back. Otherwise subtract
 // a delay from both ends of the interval, as postgres.go does, or use a status, as pending.go does.
-//
-// By default, a new job's first run reminds every past invoice. See docs/guarantees.md#catch-up.
 
 package samples
 
@@ -25,9 +23,14 @@ type mailer interface {
 }
 
 func remind(ctx context.Context, run *solotick.Run, mail mailer) error {
-	err := solotick.Items(ctx, run, solotick.Loop[string]{
+	since, tick, err := run.Interval()
+	if err != nil {
+		return err
+	}
+
+	err = solotick.Items(ctx, run, solotick.Loop[string]{
 		List: func(ctx context.Context, after string) ([]string, bool, error) {
-			return mail.Due(ctx, run.Since, run.Tick, after)
+			return mail.Due(ctx, since, tick, after)
 		},
 		Key: func(invoice string) string { return invoice },
 		Handle: func(ctx context.Context, invoice, idempotencyKey string) error {
@@ -47,9 +50,9 @@ func remind(ctx context.Context, run *solotick.Run, mail mailer) error {
 		return err
 	}
 
-	sent, err := mail.CountSent(ctx, run.Since, run.Tick) // a counter in Handle would miss earlier runs
+	sent, err := mail.CountSent(ctx, since, tick) // a counter in Handle would miss earlier runs
 	if err != nil {
 		return err
 	}
-	return mail.Report(ctx, run.Tick, sent)
+	return mail.Report(ctx, tick, sent)
 }

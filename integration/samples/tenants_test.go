@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -73,7 +74,7 @@ func (a *tenantAPI) Notify(_ context.Context, u user, idempotencyKey string) err
 
 func (a *tenantAPI) program(*singletontest.Process) singleton.Work {
 	return func(ctx context.Context, run *solotick.Run) error {
-		if !run.Since.Before(tick) || run.Tick.Before(tick) {
+		if !runtest.Since(run).Before(tick) || run.Tick.Before(tick) {
 			return nil
 		}
 		return notify(ctx, run, a, a.tenants)

@@ -35,8 +35,15 @@ func greetToday(ctx context.Context, run *solotick.Run, zone *time.Location, fir
 	}
 
 	day := dueDay(run.Tick.In(zone))
-	if day <= dueDay(run.Since.In(zone)) || day < firstDay.Format(time.DateOnly) {
-		return nil // an earlier run or the old system has done that day
+	first := firstDay.Format(time.DateOnly)
+	if day < first {
+		return nil // the old system has done that day
+	}
+	if day > first || run.HasInterval() { // a new job needs no start on its first day
+		since, _, err := run.Interval()
+		if err != nil || day <= dueDay(since.In(zone)) { // an earlier run has done that day
+			return err
+		}
 	}
 
 	return solotick.Items(ctx, run, solotick.Loop[string]{

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/repo/runtest"
 )
 
 // chargeUsage is a job that charges each usage row in the tick's interval.
@@ -22,7 +23,7 @@ func chargeUsage(db *sql.DB) func(context.Context, *solotick.Run) error {
 func chargePage(ctx context.Context, tx *sql.Tx, run *solotick.Run, after int64) (last int64, more bool, err error) {
 	rows, err := tx.QueryContext(ctx, `UPDATE usage SET charges = charges + 1 WHERE id IN (
 		SELECT id FROM usage WHERE id > $1 AND due > $2 AND due <= $3 AND id % $4 = $5 ORDER BY id LIMIT 500) RETURNING id`,
-		after, run.Since.Unix(), run.Tick.Unix(), run.Partitions, run.Partition)
+		after, runtest.Since(run).Unix(), run.Tick.Unix(), run.Partitions, run.Partition)
 	if err != nil {
 		return 0, false, err
 	}

@@ -318,7 +318,7 @@ func BenchmarkPostgresSQLPages(b *testing.B) {
 	tick, spec := firstTick, billing
 	spec.Lease = 0 // the default
 	plain := func() (err error) {
-		run := &singleton.Run{Since: tick.Add(-time.Hour), Tick: tick, Partitions: 1}
+		run := singleton.NewRun(tick.Add(-time.Hour), tick)
 		for after, more := int64(0), true; more && err == nil; {
 			err = inTransaction(b.Context(), &database{db}, func(tx *sql.Tx) (err error) {
 				after, more, err = chargePage(b.Context(), tx, run, after)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -249,7 +250,7 @@ func (s *simulation) program(p *singletontest.Process) singleton.Work {
 		db := sql.OpenDB(&faultyDB{file: s.file, writer: s.writer, fault: s.fault(p)})
 		defer db.Close()
 		s.mu.Lock()
-		logged := page{Pass: pass{s.reruns[p], run.Tick.Unix(), run.Partition, run.Partitions}, Final: run.Final, Since: run.Since.Unix()}
+		logged := page{Pass: pass{s.reruns[p], run.Tick.Unix(), run.Partition, run.Partitions}, Final: run.Final, Since: runtest.Since(run).Unix()}
 		s.mu.Unlock()
 		return singleton.SQLPages(unaware{ctx}, run, db, func(ctx context.Context, tx *sql.Tx, after int) (int, bool, error) { //nolint:contextcheck // the context hides its cancellation on purpose
 			time.Sleep(time.Duration(s.intN(3000)) * time.Millisecond)

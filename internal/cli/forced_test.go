@@ -7,6 +7,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -19,7 +20,7 @@ func TestForcedRunInterval(t *testing.T) { inVirtualTime(t, testForcedRunInterva
 func testForcedRunInterval(t *testing.T) {
 	w := newWorld(t)
 	var since time.Time
-	w.SetHandler("report", func(_ context.Context, run *singleton.Run) error { since = run.Since; return nil })
+	w.SetHandler("report", func(_ context.Context, run *singleton.Run) error { since = runtest.Since(run); return nil })
 	tick := minute().Add(-time.Hour)
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitOK, "run report --yes --force --tick "+tick.Format(time.RFC3339), "was completed")

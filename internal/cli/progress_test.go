@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -26,7 +27,7 @@ func stuckBilling(t *testing.T) *billing {
 	b.want(exitOK, "run report --tick "+b.at(-1))
 	b.SetHandler("report", func(ctx context.Context, run *singleton.Run) error {
 		for _, row := range []string{"row-a", "row-b", "row-c"} {
-			if row <= run.Cursor || !run.Since.Before(b.tick) {
+			if row <= run.Cursor || !runtest.Since(run).Before(b.tick) {
 				continue
 			}
 			if row == "row-b" && !b.fixed {

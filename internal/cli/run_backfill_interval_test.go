@@ -11,6 +11,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
@@ -27,7 +28,7 @@ func testRerunRetriesSkippedItemOfTickThatCaughtUp(t *testing.T) {
 		l.SetHandler("ledger", func(ctx context.Context, run *singleton.Run) error {
 			return singleton.Items(ctx, run, singleton.Loop[string]{
 				List: func(_ context.Context, after string) (keys []string, _ bool, _ error) {
-					if after == "" && run.Since.Before(january(4)) {
+					if after == "" && runtest.Since(run).Before(january(4)) {
 						keys = []string{"order of January 4"}
 					}
 					return keys, false, nil
@@ -69,7 +70,7 @@ func testBackfillRepeatsWorkOfManualTickInRange(t *testing.T) {
 		if len(covered) == 2 && full != nil {
 			return full
 		}
-		covered = append(covered, run.Since.Format("2T15-")+run.Tick.Format("2T15"))
+		covered = append(covered, runtest.Since(run).Format("2T15-")+run.Tick.Format("2T15"))
 		return nil
 	})
 	l.want(exitFailed, backfillLedger+" --yes", "disk full")

@@ -17,6 +17,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -94,7 +95,7 @@ func (l *ledger) work(ctx context.Context, run *singleton.Run) error {
 	}
 	if run.Partition == 0 {
 		l.writesMu.Lock()
-		l.writes = append(l.writes, fmt.Sprintf("%d-%d:%d", run.Since.YearDay(), run.Tick.Day(), page))
+		l.writes = append(l.writes, fmt.Sprintf("%d-%d:%d", runtest.Since(run).YearDay(), run.Tick.Day(), page))
 		l.writesMu.Unlock()
 	}
 	if page++; page == ledgerPages {

@@ -17,6 +17,7 @@ const (
 	Paused     = "paused"
 	Expired    = "expired"
 	Stopped    = "stopped"
+	NoStart    = "no_start"
 	Failed     = "failed"
 	Lost       = "lost"
 	OutOfTime  = "out_of_time"
@@ -25,7 +26,7 @@ const (
 
 // All returns every outcome, in the order of the dashboard.
 func All() []string {
-	return []string{Completed, Continued, Skipped, Queued, Duplicate, Superseded, Paused, Expired, Stopped, Failed, Lost, OutOfTime, Blocked}
+	return []string{Completed, Continued, Skipped, Queued, Duplicate, Superseded, Paused, Expired, Stopped, NoStart, Failed, Lost, OutOfTime, Blocked}
 }
 
 // IsError reports whether a run with this outcome returns an error.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -34,7 +35,7 @@ func (w *world) wantCalls(j job.Spec, tick events.Tick, want string, opts ...sin
 	w.Helper()
 	var calls []string
 	res, err := w.invoke(w.process("b"), j, tick, func(_ context.Context, run *singleton.Run) error {
-		calls = append(calls, fmt.Sprintf("(%v,%v]%s", run.Since.Sub(w.due).Minutes(), run.Tick.Sub(w.due).Minutes(), run.Cursor))
+		calls = append(calls, fmt.Sprintf("(%v,%v]%s", runtest.Since(run).Sub(w.due).Minutes(), run.Tick.Sub(w.due).Minutes(), run.Cursor))
 		if run.Cursor != "" && !run.CursorTick.Equal(run.Tick) {
 			w.Errorf("tick %s got the cursor of %s", run.Tick, run.CursorTick)
 		}

@@ -18,6 +18,7 @@ type ending struct {
 	plan      plan.Plan
 	record    wire.Record // the finished run; zero if the release only undoes the acquire
 	committed bool        // a Commit has already completed the tick
+	calendar  time.Time   // see [Run.AskForStart]
 	// entersNext makes the release record that the main handler has succeeded, because the handler
 	// after it has ended without storing a position.
 	entersNext bool
@@ -56,6 +57,11 @@ func (e ending) addToRelease(add *wire.Addition, w lockkit.Write) {
 
 	if e.record.Outcome != string(Completed) {
 		e.plan.SettleStart(add)
+	}
+	if e.record.Outcome == string(NoStart) {
+		e.plan.StoreWait(add, e.calendar)
+	} else if e.record.Outcome != string(Completed) {
+		e.plan.EndWait(add)
 	}
 	if e.plan.Kind == plan.Opening && e.record.Outcome == string(Continued) {
 		e.plan.OpenTick(add, w.Token)

@@ -58,6 +58,7 @@ func (f *finisher) planEnding(w workResult) ending {
 
 	p.Remains = w.remains
 	end := ending{plan: p.Dated(time.Now()), record: f.record, committed: w.run.transactions.IsCommitted()}
+	end.calendar = w.run.calendarStart()
 	end.record.Tick = cmp.Or(p.Tick, p.Delivery.Time) // the plan has no tick if the lock item is invalid
 	end.record.Ended = time.Now()
 	end.record.Outcome = string(w.outcome)

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/internal/repo/trial"
@@ -147,8 +148,8 @@ func (h *history) begins(run *singleton.Run) {
 	if !run.Tick.After(h.marked) {
 		h.violatef("tick %v runs after %v was marked", run.Tick, h.marked)
 	}
-	if run.Since.Before(h.marked) || !run.Since.IsZero() && !h.done[run.Since] {
-		h.violatef("tick %v runs since %v: marked is %v, done are %v", run.Tick, run.Since, h.marked, h.done)
+	if runtest.Since(run).Before(h.marked) || !runtest.Since(run).IsZero() && !h.done[runtest.Since(run)] {
+		h.violatef("tick %v runs since %v: marked is %v, done are %v", run.Tick, runtest.Since(run), h.marked, h.done)
 	}
 }
 

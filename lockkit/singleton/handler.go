@@ -32,7 +32,7 @@ func WithLogger(logger *slog.Logger) Option {
 }
 
 // WithTickOrder makes waiting runs acquire the lock oldest tick first. Without it, a newer tick
-// can win and supersede the others, which loses work if the handler ignores [Run.Since].
+// can win and supersede the others, which loses work if the handler ignores [Run.Interval].
 //
 // It applies to jobs with the Wait policy and no FinishWithin, except for forced runs and runs
 // without a tick. It orders up to 16 waiting runs. A run that waits costs one more write, and

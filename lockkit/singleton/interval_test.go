@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -27,9 +28,9 @@ func TestGuaranteeIntervalsAreSeamless(t *testing.T) {
 		end := w.due.Add(-3 * time.Hour) // where the first run begins
 		for i, how := range []string{"done", "fails", "skipped", "done", "crashes", "done", "done", "no tick", "done"} {
 			tick := w.scheduled(time.Duration(i) * time.Hour)
-			var got singleton.Run
+			var got struct{ Tick, Since time.Time }
 			work := func(_ context.Context, run *singleton.Run) error {
-				got.Tick, got.Since = run.Tick, run.Since
+				got.Tick, got.Since = run.Tick, runtest.Since(run)
 				if how == "fails" {
 					return errBoom
 				}
@@ -131,7 +132,7 @@ func TestGuaranteeGapIsStoredWithTheTick(t *testing.T) {
 				}
 				var since time.Time
 				res, err = w.invoke(w.process("d"), j, events.Tick{Time: want.To, Force: true, Since: want.From}, func(ctx context.Context, run *singleton.Run) error {
-					since = run.Since
+					since = runtest.Since(run)
 					return work(ctx, run)
 				})
 				w.want(res, err, singleton.Completed)
@@ -181,7 +182,7 @@ type covered struct {
 func (c *covered) work(takes time.Duration) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		c.mu.Lock()
-		c.all = append(c.all, fmt.Sprintf("(%s, %s]", run.Since.Format(time.DateOnly), run.Tick.Format(time.DateOnly)))
+		c.all = append(c.all, fmt.Sprintf("(%s, %s]", runtest.Since(run).Format(time.DateOnly), run.Tick.Format(time.DateOnly)))
 		c.busy++
 		c.most = max(c.most, c.busy)
 		c.mu.Unlock()
@@ -320,7 +321,7 @@ func TestTickIsNotLostWhenItsProcessChanges(t *testing.T) {
 				time.Sleep(time.Until(w.due.Add(ran + time.Minute))) // Lambda's retry comes after a minute
 				var since time.Time
 				res, err := w.invoke(w.process("new"), deployed, w.scheduled(ran), func(_ context.Context, run *singleton.Run) error {
-					since = run.Since
+					since = runtest.Since(run)
 					return nil
 				})
 				w.want(res, err, singleton.Completed)
@@ -344,8 +345,8 @@ func TestMigratedJobResumesFromLastTick(t *testing.T) {
 		var seen *singleton.Run
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error { seen = run; return nil })
 		w.want(res, err, singleton.Completed)
-		if !seen.Since.Equal(last) || res.Gap != nil || res.Token <= time.Now().Add(-time.Minute).UnixMilli() {
-			t.Errorf("the run covers from %s, with gap %v and token %d, want from %s", seen.Since, res.Gap, res.Token, last)
+		if !runtest.Since(seen).Equal(last) || res.Gap != nil || res.Token <= time.Now().Add(-time.Minute).UnixMilli() {
+			t.Errorf("the run covers from %s, with gap %v and token %d, want from %s", runtest.Since(seen), res.Gap, res.Token, last)
 		}
 	})
 }

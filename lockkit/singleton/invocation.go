@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -53,6 +54,7 @@ func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err err
 
 	inv := &invocation{runner: r, request: requestFrom(ctx), serverTime: &serverTime{wall: r.wall}}
 	claim := plan.Claim{Spec: r.spec, HasFinal: r.final != nil, InOrder: r.inOrder, Delivery: tick, Began: began}
+	claim.Start = firstrun.RuleOf(ctx, r.spec.Name, began)
 	report := newReporter(inv, claim)
 	defer func() { res.Unpublished = report.flush(ctx) }() // runs even if the handler panics
 

@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -257,7 +258,7 @@ func TestOldFormatDeadRunIsTakenOver(t *testing.T) {
 				w.want(res, err, singleton.Completed)
 				// The new run must ignore the stop request for the crashed run. It finishes the
 				// crashed run's interval first, and then runs the queued tick.
-				if !ran[0].Tick.Equal(died) || !ran[0].Since.Equal(midnight) || ran[0].Cursor != was.cursor {
+				if !ran[0].Tick.Equal(died) || !runtest.Since(ran[0]).Equal(midnight) || ran[0].Cursor != was.cursor {
 					t.Errorf("the first run is %+v, want %+v", ran[0], was)
 				}
 				if was.newest.After(died) && (len(ran) != 2 || !ran[1].Since.Equal(died) || !ran[1].Tick.Equal(was.newest) || ran[1].Cursor != "") {
@@ -364,7 +365,7 @@ func TestBasicLockClientPreservesJobState(t *testing.T) {
 				}
 				was := left(after)
 				res, err := w.invoke(w.process("new"), spec, at(died), func(_ context.Context, run *singleton.Run) error {
-					if !run.Since.Equal(midnight) || run.Cursor != was.cursor {
+					if !runtest.Since(run).Equal(midnight) || run.Cursor != was.cursor {
 						t.Errorf("%+v, want %+v", run, was)
 					}
 					return nil

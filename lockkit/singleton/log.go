@@ -37,6 +37,7 @@ func (r *Result) log(ctx context.Context, logger *slog.Logger, stack string) {
 		a.add(slog.Group("gap", slog.Time("from", r.Gap.From), slog.Time("to", r.Gap.To)))
 	}
 	a.flag("first", r.First)
+	a.flag("assumed_start", r.AssumedStart)
 
 	a.text("tick_source", string(r.Source))
 	a.number("attempt", int64(r.Attempt))

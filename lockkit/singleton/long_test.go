@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -26,7 +27,7 @@ func TestOldFormatCursorIsContinued(t *testing.T) {
 				var cursors []string
 				for ; len(queue) > 0; queue = queue[1:] {
 					_, err := w.invoke(w.process("new"), long, queue[0], func(ctx context.Context, run *singleton.Run) error {
-						if run.Tick.Equal(died) && run.Since.Equal(midnight) {
+						if run.Tick.Equal(died) && runtest.Since(run).Equal(midnight) {
 							cursors = append(cursors, run.Cursor)
 						}
 						return pages(2, 1, yields)(ctx, run)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -41,7 +42,7 @@ func inQueue(t *testing.T, test func(q *queued)) {
 func (q *queued) work(takes ...time.Duration) singleton.Work {
 	calls := 0
 	return func(ctx context.Context, run *singleton.Run) error {
-		q.ran = append(q.ran, interval{run.Since.Sub(q.due), run.Tick.Sub(q.due)})
+		q.ran = append(q.ran, interval{runtest.Since(run).Sub(q.due), run.Tick.Sub(q.due)})
 		q.tokens = append(q.tokens, run.Token())
 		calls++
 		return sleepsFor(takes[min(calls, len(takes))-1])(ctx, run)

@@ -9,12 +9,13 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 func (y *story) showsInterval(_ context.Context, run *singleton.Run) error {
-	y.do(run.Since.Day(), "-", run.Tick.Day())
+	y.do(runtest.Since(run).Day(), "-", run.Tick.Day())
 	return nil
 }
 
@@ -67,7 +68,7 @@ func TestClearCursorRestartsSameTick(t *testing.T) {
 func (y *story) days(err error) singleton.Work {
 	loop := func(ctx context.Context, run *singleton.Run) error {
 		return singleton.Pages(ctx, run, func(context.Context, int) ([]types.TransactWriteItem, int, error) {
-			for day := run.Since.Day() + 1; day <= run.Tick.Day(); day++ {
+			for day := runtest.Since(run).Day() + 1; day <= run.Tick.Day(); day++ {
 				y.do("day", day)
 			}
 			return nil, 0, nil

@@ -24,7 +24,7 @@ import (
 // safe for concurrent use. The token does not change after the run ends, so fencing also
 // applies to late writes.
 //
-// Do not assign to Since or Tick. The loops use them to record progress, so a skipped item would be
+// Do not assign to Tick. The loops use it to record progress, so a skipped item would be
 // recorded under the wrong tick, and could not be retried.
 type Run struct {
 	// Tick is when the job was due, in UTC. It is zero for a manual run without a tick.
@@ -33,19 +33,8 @@ type Run struct {
 	// tick, and a newer delivered tick follows in a second call. With the Queue policy it may be
 	// a newer queued tick.
 	Tick time.Time
-	// Since is the start of the interval (Since, Tick] to process. It is the last completed
-	// tick, unless CatchUp limits the interval. To allow for late data, query from Since.Add(-delay)
-	// to Tick.Add(-delay), and leave both fields unchanged.
-	//
-	// A job's first interval starts CatchUp before the first attempted tick. Without CatchUp it
-	// starts three times ExpectedInterval before that tick, or at the zero time if neither is
-	// set.
-	//
-	// A forced rerun uses the Since of its [events.Tick]. The default is Tick minus
-	// ExpectedInterval, or zero if that is not set. Since is also zero for a run without a tick.
-	Since time.Time
 	// Cursor is the position that the last Checkpoint of this interval stored. A run that resumes
-	// a cursor has the same Since and Tick as the run that stored it. CursorTick equals Tick if
+	// a cursor has the same interval as the run that stored it. CursorTick equals Tick if
 	// there is a cursor, and is zero otherwise.
 	//
 	// The main handler's Cursor is empty only if its work starts from the beginning. In a retry of
@@ -70,6 +59,8 @@ type Run struct {
 	plan         plan.Plan
 	transactions *txn.Sequence
 	counts       counts
+	readInterval atomic.Bool               // Interval has succeeded
+	firstPeriod  atomic.Pointer[time.Time] // see [Run.AskForStart]
 	warnings     warnings
 	skips        atomic.Pointer[wire.Skips] // as stored on the lock item
 	store        wire.Store
@@ -159,7 +150,7 @@ func (r *Run) Commit(ctx context.Context, items ...types.TransactWriteItem) erro
 // writes nothing and returns an error, which does not fail the run unless the handler returns it.
 //
 // The first Checkpoint also stores the interval. If this run does not complete it, the next run
-// gets the same Since and Tick, with [Run.Cursor]. Completing the tick removes the cursor.
+// gets the same interval, with [Run.Cursor]. Completing the tick removes the cursor.
 //
 // The cursor is an opaque UTF-8 string of 1 to MaxCursor bytes. A call costs 2 write units per
 // KB of each item, including the lock item, and also renews the lease.

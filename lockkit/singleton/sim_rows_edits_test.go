@@ -3,6 +3,7 @@ package singleton_test
 import (
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -33,13 +34,16 @@ func (w *rowsWorld) awaitUnfinished() (_ control.State, ok bool) {
 // partition. It also returns a Run with the interval and position of the stored cursor.
 func (w *rowsWorld) awaitCursor(s rowsStep) (_ control.State, _ *singleton.Run, ok bool) {
 	state, ok := w.awaitUnfinished()
-	run := &singleton.Run{Partitions: len(state.Partitions)}
-	if run.Partitions > 0 {
-		run.Partition = s.rng.IntN(run.Partitions)
-		state = state.Partitions[run.Partition].State
+	partition, partitions := 0, len(state.Partitions)
+	if partitions > 0 {
+		partition = s.rng.IntN(partitions)
+		state = state.Partitions[partition].State
 	}
 	cursor, err := wire.ReadCursor(w.Lock(state.Job))
-	run.Since, run.Tick, run.Cursor = cursor.Since, cursor.Tick, cursor.Data
+	run := singleton.NewRun(cursor.Since, cursor.Tick)
+	run.Cursor = cursor.Data
+	run.Partition = partition
+	run.Partitions = partitions
 	return state, run, ok && err == nil && !state.Held()
 }
 
@@ -85,7 +89,7 @@ func (w *rowsWorld) clearCursor(s rowsStep) {
 		w.reruns[n-1].restarts++
 	}
 	for _, r := range w.plan.rows {
-		if run.Tick.After(state.Tick) && r.in(span{run.Since, run.Tick}) && run.Owns(r.customer()) && w.position(r) <= run.Cursor {
+		if run.Tick.After(state.Tick) && r.in(span{runtest.Since(run), run.Tick}) && run.Owns(r.customer()) && w.position(r) <= run.Cursor {
 			w.edits.repeats[r]++
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -213,7 +214,7 @@ func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 // begin records the start of a handler call. It returns the attribute that the handler
 // increments for each row: "rerun" and the ID in a forced rerun, and "handled" otherwise.
 func (w *rowsWorld) begin(run *singleton.Run, fault rowsFault) (counter string) {
-	w.tracef("handler: (%s, %s], partition %d of %d, cursor %q", hour(run.Since), hour(run.Tick), run.Partition, run.Partitions, run.Cursor)
+	w.tracef("handler: (%s, %s], partition %d of %d, cursor %q", hour(runtest.Since(run)), hour(run.Tick), run.Partition, run.Partitions, run.Cursor)
 	w.collectGap()
 	if fault.forced && !run.Tick.After(w.Completed(w.plan.spec.Name)) {
 		return "rerun" + fault.rerun
@@ -221,7 +222,7 @@ func (w *rowsWorld) begin(run *singleton.Run, fault rowsFault) (counter string) 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.started {
-		w.started, w.floor = true, run.Since
+		w.started, w.floor = true, runtest.Since(run)
 	}
 	return "handled"
 }
@@ -238,7 +239,7 @@ func (w *rowsWorld) position(r dataRow) string {
 func (w *rowsWorld) readPage(run *singleton.Run, cursor string) (page []dataRow, more bool) {
 	const size = 3
 	page = slices.DeleteFunc(slices.Clone(w.plan.rows), func(r dataRow) bool {
-		return r.due.After(time.Now()) || !r.in(span{run.Since, run.Tick}) || !run.Owns(r.customer()) || w.position(r) <= cursor
+		return r.due.After(time.Now()) || !r.in(span{runtest.Since(run), run.Tick}) || !run.Owns(r.customer()) || w.position(r) <= cursor
 	})
 	slices.SortFunc(page, func(a, b dataRow) int { return strings.Compare(w.position(a), w.position(b)) })
 	return page[:min(size, len(page))], len(page) > size

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -91,7 +92,7 @@ func failingCondition() types.TransactWriteItem {
 }
 
 func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery) error {
-	done, last := w.unitsUpTo(run.Since), w.unitsUpTo(run.Tick)
+	done, last := w.unitsUpTo(runtest.Since(run)), w.unitsUpTo(run.Tick)
 	if run.Cursor != "" {
 		at, err := strconv.Atoi(run.Cursor)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -192,7 +193,7 @@ func (w *simWorld) workBegins(ctx context.Context, run *singleton.Run, d simDeli
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	token := run.Token()
-	w.tracef("token %d works on tick %s since %s, cursor %q", token, hour(run.Tick), hour(run.Since), run.Cursor)
+	w.tracef("token %d works on tick %s since %s, cursor %q", token, hour(run.Tick), hour(runtest.Since(run)), run.Cursor)
 	if ctx.Err() == nil {
 		for other, theirs := range w.working {
 			if theirs() == nil {

@@ -1,6 +1,7 @@
 package singleton
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -206,6 +207,7 @@ func (l *sqlLoop) commitPage(ctx context.Context, page func(*sql.Tx) (cursor str
 	began := time.Now()
 	next, err := l.table.advance(ctx, l.at, func(tx *sql.Tx) (sqlPosition, error) {
 		cursor, more, err := page(tx)
+		err = cmp.Or(err, l.run.transactions.Forbidden()) // the database would keep the position of an empty interval
 		next := sqlPosition{id: l.at.id, pages: l.at.pages + 1, cursor: cursor, done: !more}
 		if size, limit := len(next.encode(l.run)), l.run.plan.Spec.MaxCursor; err == nil && more && size > limit {
 			err = fmt.Errorf("singleton: %w: it has %d bytes with its ID: must be at most %d; store only a position, or raise MaxCursor in the job's spec", ErrInvalidCursor, size, limit)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -26,8 +27,8 @@ func TestGuaranteeSupersedeStopsAnOlderRunAndCoversIt(t *testing.T) {
 			w.db.ResetRequests()
 			begin := time.Now()
 			res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Minute), func(_ context.Context, run *singleton.Run) error {
-				if !run.Since.Equal(w.due.Add(-time.Minute)) {
-					t.Errorf("since %v does not cover the stopped run's interval", run.Since)
+				if !runtest.Since(run).Equal(w.due.Add(-time.Minute)) {
+					t.Errorf("since %v does not cover the stopped run's interval", runtest.Since(run))
 				}
 				return nil
 			})
@@ -142,8 +143,8 @@ func TestSupersedeAfterCommitWaitsForTheRun(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), func(_ context.Context, run *singleton.Run) error {
-			if !run.Since.Equal(w.due) {
-				t.Errorf("since %v", run.Since)
+			if !runtest.Since(run).Equal(w.due) {
+				t.Errorf("since %v", runtest.Since(run))
 			}
 			return nil
 		})

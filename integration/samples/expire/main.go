@@ -1,6 +1,6 @@
 // Command expire is a job that ends the subscriptions whose paid period is over.
 //
-// It selects every active subscription that ended by the tick, and ignores run.Since. The next run
+// It selects every active subscription that ended by the tick, and ignores run.Interval. The next run
 // therefore also finds the subscriptions of missed ticks, and those that reached the index late.
 //
 // table.json defines the table. The function needs dynamodb:UpdateItem on the table, and

@@ -1,7 +1,8 @@
-// Package firstrun stops a job that has lost its progress from processing its old data again.
+// Package firstrun decides whether a job without progress may choose where its first interval starts.
 //
-// A function's entry point passes the setting to the runner in the context. The runner does not read the
-// environment, so the setting never affects exec, the test kits or a direct call of package singleton.
+// A deployed job may not, because it cannot tell a new job from a renamed one, and every guess repeats or
+// omits work for one of them. A function's entry point marks its job as deployed in the context. The runner
+// does not read the environment, so exec, the test kits and a direct call of package singleton never lack a start.
 package firstrun
 
 import (
@@ -11,45 +12,70 @@ import (
 	"time"
 )
 
-// Variable holds the last UTC date on which a job may run without progress.
+// Variable holds the last UTC date on which a job without progress may process all old data.
 const Variable = "SOLOTICK_FIRST_RUN_BY"
 
-// noProgress starts both errors. Do not change it, because commands of other releases look for it in the lock item.
+// Distant is a value of [Variable] for functions whose data starts empty, such as local ones.
+const Distant = "9999-12-31"
+
+// noProgress starts the error for an invalid variable.
 const noProgress = "the lock has no progress"
 
-// Each error fits in the 120 bytes that a lock item keeps. Alerts quote the errors, so they omit the variable's value.
-var (
-	errLate    = errors.New(noProgress + ": undo the change or copy the progress; for a new job, set a later " + Variable)
-	errInvalid = errors.New(noProgress + ", and " + Variable + " is invalid: use YYYY-MM-DD")
+// ErrInvalid fails the runs that have the rule [Invalid]. Alerts quote the error, so it omits the variable's value.
+var ErrInvalid = errors.New(noProgress + ", and " + Variable + " is invalid: use YYYY-MM-DD")
+
+// Rule says what happens to a run if its lock has no start.
+type Rule int
+
+// The rules.
+const (
+	Direct  Rule = iota // the job is not deployed, so the start follows from its settings
+	Assume              // like Direct, because the variable's date has not passed; a moved lock still has no start
+	IfAsked             // the run waits for a start if its handler asks for one
+	Always              // the run waits without calling its handler, because the variable's date has passed
+	Invalid             // the run fails, because the variable is not a date
 )
 
 // key includes the lock, because a handler can pass its context to another job.
 type key struct{ lock string }
 
-// With returns a context with the value of [Variable] for a lock.
+// With marks a lock's job as deployed, with the given value of [Variable].
 func With(ctx context.Context, lock, value string) context.Context {
 	return context.WithValue(ctx, key{lock}, value)
 }
 
-// Check returns an error if the lock's job may no longer run without progress. It compares the clock and not the
-// tick, because a first run of an old tick also covers all earlier data.
-func Check(ctx context.Context, lock string, now time.Time) error {
-	value, _ := ctx.Value(key{lock}).(string)
-	if value == "" {
-		return nil
-	}
-
+// RuleOf returns the rule for a lock. It compares the clock and not the tick, because a first run of an old
+// tick also covers all earlier data.
+func RuleOf(ctx context.Context, lock string, now time.Time) Rule {
+	value, deployed := ctx.Value(key{lock}).(string)
 	lastDay, err := time.Parse(time.DateOnly, value)
-	if err != nil {
-		return errInvalid
+	switch {
+	case !deployed:
+		return Direct
+	case value == "":
+		return IfAsked
+	case err != nil:
+		return Invalid
+	case now.Before(lastDay.AddDate(0, 0, 1)):
+		return Assume
+	default:
+		return Always
 	}
-	if !now.Before(lastDay.AddDate(0, 0, 1)) {
-		return errLate
-	}
-	return nil
 }
 
-// IsRejection reports whether a run's recorded error came from [Check].
+// Facts is what a calendar needs to know of a run, without asking for its start.
+type Facts struct {
+	// Since is the start of the run's interval. It is meaningless if the run has no interval.
+	Since time.Time
+	// Assumed means that the job has completed no tick, and that only the rule [Assume] gives it a start.
+	Assumed bool
+	// Fresh means that the tick is not forced, is less than a day old, and runs on a lock that was not moved.
+	Fresh bool
+	// WholeRerun means that the run repeats a completed tick, and not only that tick's skipped items.
+	WholeRerun bool
+}
+
+// IsRejection reports whether a run's recorded error says that [Variable] failed the run.
 func IsRejection(message string) bool {
 	return strings.HasPrefix(message, noProgress) && strings.Contains(message, Variable)
 }

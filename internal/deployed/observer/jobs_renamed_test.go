@@ -10,6 +10,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -69,7 +70,7 @@ func TestAddingAfterWithCopiedProgressRepeatsNoHistory(t *testing.T) {
 		time.Sleep(time.Hour)
 		var since time.Time
 		s.Function("export").Work = func(_ context.Context, run *singleton.Run) error {
-			since = run.Since
+			since = runtest.Since(run)
 			return nil
 		}
 		s.complete("import", last.Add(time.Hour))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -93,7 +94,7 @@ func (p *pipeline) handler(spec job.Spec) singleton.Work {
 			err = run.Commit(ctx)
 		}
 		if err == nil {
-			p.locked(func() { p.covered[spec.Name] = append(p.covered[spec.Name], interval{run.Since, run.Tick}) })
+			p.locked(func() { p.covered[spec.Name] = append(p.covered[spec.Name], interval{runtest.Since(run), run.Tick}) })
 			p.noteGap(ctx, spec.Name)
 		}
 		return err

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -45,7 +46,7 @@ func (r *trial) loopOverItems(ctx context.Context, run *singleton.Run) error {
 	}
 	err := singleton.Items(ctx, run, singleton.Loop[row]{
 		List: func(ctx context.Context, after string) ([]row, bool, error) {
-			rows := slices.DeleteFunc(rowsIn(run.Since, run.Tick), func(row row) bool { return row.key <= after })
+			rows := slices.DeleteFunc(rowsIn(runtest.Since(run), run.Tick), func(row row) bool { return row.key <= after })
 			return rows[:min(len(rows), 2*pageSize)], len(rows) > 2*pageSize, r.misbehave(ctx, run)
 		},
 		Key: func(row row) string { return row.key },

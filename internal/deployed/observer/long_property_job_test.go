@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -86,7 +87,7 @@ func (r *trial) work(ctx context.Context, run *singleton.Run) error {
 	if r.items {
 		return r.loopOverItems(ctx, run)
 	}
-	rows := slices.DeleteFunc(rowsIn(run.Since, run.Tick), func(row row) bool { return !run.Owns(row.key) || row.key <= run.Cursor })
+	rows := slices.DeleteFunc(rowsIn(runtest.Since(run), run.Tick), func(row row) bool { return !run.Owns(row.key) || row.key <= run.Cursor })
 	for page := 0; ; page++ {
 		if err := cmp.Or(r.misbehave(ctx, run), sleep(ctx, r.pageTime)); err != nil {
 			return err

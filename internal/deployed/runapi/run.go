@@ -38,7 +38,7 @@ func newRunInfo(run *singleton.Run) *runInfo {
 		return &t
 	}
 	f := &runInfo{
-		Tick: known(run.Tick), Since: known(run.Since), CursorTick: known(run.CursorTick),
+		Tick: known(run.Tick), Since: known(run.CalendarFacts().Since), CursorTick: known(run.CursorTick),
 		Attempt: run.Attempt, Token: run.Token(), Held: held(run),
 		Partition: run.Partition, Partitions: run.Partitions, Final: run.Final,
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/bootstrap"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -237,6 +238,7 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 		"AWS_LAMBDA_RUNTIME_API":          runtimeAPI,
 		"LAMBDA_TASK_ROOT":                f.Root,
 		"LAMBDA_RUNTIME_DIR":              f.Root,
+		firstrun.Variable:                 firstrun.Distant, // a local job needs no operator to state its start
 	}
 
 	if f.MaxConcurrency > 1 {

@@ -25,6 +25,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/page"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/repo/golden"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -51,7 +52,7 @@ func startInvoices() {
 			return &types.AttributeValueMemberS{Value: t.Format(time.RFC3339)}
 		}
 		_, err := db.PutItem(ctx, &dynamodb.PutItemInput{TableName: &table, Item: map[string]types.AttributeValue{
-			"tick": text(run.Tick), "since": text(run.Since), "token": &types.AttributeValueMemberN{Value: fmt.Sprint(run.Token())},
+			"tick": text(run.Tick), "since": text(runtest.Since(run)), "token": &types.AttributeValueMemberN{Value: fmt.Sprint(run.Token())},
 		}})
 		return err
 	})

@@ -40,8 +40,9 @@ func charges(item solotick.Key) string {
 }
 
 func increments(run *solotick.Run, rows ...string) (writes []types.TransactWriteItem) {
+	since, tick, _ := run.Interval() // an error fails the run
 	for _, row := range rows {
-		if at := due[row]; at.After(run.Since) && !at.After(run.Tick) {
+		if at := due[row]; at.After(since) && !at.After(tick) {
 			writes = append(writes, types.TransactWriteItem{Update: &types.Update{
 				TableName:                 new("rows"),
 				Key:                       key(row),

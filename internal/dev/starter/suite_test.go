@@ -43,7 +43,7 @@ func TestLaterStepsIntegrationSuite(t *testing.T) {
 
 	u.replace(handler, `"context"`, `$0; "log"; "os"`)
 	u.replace(handler, `return run\.Commit`, `if os.Getenv("BUG") == "fatal" { log.Fatal("no quota configured") }
-		if os.Getenv("BUG") == "idle" || run.Tick.Sub(run.Since).Hours() != 24 { return nil }
+		if since, tick, _ := run.Interval(); os.Getenv("BUG") == "idle" || tick.Sub(since).Hours() != 24 { return nil }
 		$0`)
 	u.subtest("handler uses its interval", func(u *user) { u.sh(suite + " -count=2") })
 

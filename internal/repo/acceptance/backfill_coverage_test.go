@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -25,7 +26,7 @@ type intervalLog struct {
 }
 
 func (l *intervalLog) work(ctx context.Context, run *singleton.Run) error {
-	l.starts = append(l.starts, run.Since)
+	l.starts = append(l.starts, runtest.Since(run))
 	l.ends = append(l.ends, run.Tick)
 	if l.then == nil {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -37,7 +38,7 @@ func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
 
 					for i := range counts {
 						row := time.Date(2000, 1, 2, 19+i, 30, 0, 0, time.UTC)
-						if row.After(run.Since) && !row.After(run.Tick) {
+						if row.After(runtest.Since(run)) && !row.After(run.Tick) {
 							counts[i]++
 						}
 					}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -57,7 +58,7 @@ func (u *userData) handleInterval(ctx context.Context, run *singleton.Run) error
 	return singleton.Items(ctx, run, singleton.Loop[string]{
 		Key: func(row string) string { return row }, Handle: u.handleRow,
 		List: func(_ context.Context, after string) ([]string, bool, error) {
-			rows := rowsOf(u.dues(run.Since, run.Tick)...)
+			rows := rowsOf(u.dues(runtest.Since(run), run.Tick)...)
 			return slices.DeleteFunc(rows, func(row string) bool { return row <= after }), false, nil
 		},
 	})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -70,7 +71,7 @@ func (s *shop) deploy(handler singleton.Work) {
 }
 
 func (s *shop) succeed(_ context.Context, run *singleton.Run) error {
-	s.Edit(func() { s.handled = append(s.handled, handledInterval{Since: run.Since, Tick: run.Tick}) })
+	s.Edit(func() { s.handled = append(s.handled, handledInterval{Since: runtest.Since(run), Tick: run.Tick}) })
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -73,7 +74,7 @@ func (b *billing) billAll(ctx context.Context, run *singleton.Run, fault singlet
 	}
 
 	for account := range billedAccounts {
-		b.bill(account, run.Since, run.Tick)
+		b.bill(account, runtest.Since(run), run.Tick)
 	}
 	return nil
 }
@@ -87,7 +88,7 @@ func (b *billing) billPages(ctx context.Context, run *singleton.Run, fault singl
 			}
 		}
 
-		b.bill(account, run.Since, run.Tick)
+		b.bill(account, runtest.Since(run), run.Tick)
 		return nil, (account + 1) % billedAccounts, nil
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -152,7 +153,7 @@ func TestForcedRerunStartsAtManualTickOfSameMinute(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		var since time.Time
 		f := s.Deploy(&simulation.Function{Name: "report", Spec: longSpec, Schedule: simulation.Hourly, Work: func(_ context.Context, run *singleton.Run) error {
-			since = run.Since
+			since = runtest.Since(run)
 			return nil
 		}})
 		s.PassTicks(f, 2)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -210,7 +211,7 @@ func TestRerunOfFirstTickHasNoStart(t *testing.T) {
 				var starts []time.Time
 				f := &simulation.Function{Name: "mail", Runtime: simulation.GoStart, Schedule: simulation.Hourly}
 				f.Work = func(ctx context.Context, run *singleton.Run) error {
-					starts = append(starts, run.Since)
+					starts = append(starts, runtest.Since(run))
 					return singleton.Items(ctx, run, singleton.Loop[string]{
 						List: func(context.Context, string) ([]string, bool, error) { return []string{"ann"}, false, nil },
 						Key:  func(user string) string { return user },

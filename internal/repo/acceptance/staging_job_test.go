@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -167,7 +168,7 @@ func (j *stagingJob) work(ctx context.Context, run *singleton.Run) error {
 }
 
 func (j *stagingJob) hasUnsent(run *singleton.Run) (found bool) {
-	rows := j.rows(run.Since, run.Tick)
+	rows := j.rows(runtest.Since(run), run.Tick)
 	j.locked(func() {
 		found = slices.ContainsFunc(rows, func(row string) bool { return run.Owns(row) && len(j.sent[row]) == 0 })
 	})
@@ -175,7 +176,7 @@ func (j *stagingJob) hasUnsent(run *singleton.Run) (found bool) {
 }
 
 func (j *stagingJob) fill(ctx context.Context, run *singleton.Run) error {
-	rows := j.rows(run.Since, run.Tick)
+	rows := j.rows(runtest.Since(run), run.Tick)
 	page := func(from int) (_ []string, next int) {
 		if end := from + stagedPageSize; end < len(rows) {
 			return rows[from:end], end
@@ -247,7 +248,7 @@ func (j *stagingJob) publish(run *singleton.Run) error {
 		return err
 	}
 	j.locked(func() {
-		p := publication{since: run.Since, tick: run.Tick}
+		p := publication{since: runtest.Since(run), tick: run.Tick}
 		for partition := range run.Partitions {
 			p.rows += len(j.staging[stagingArea{run.Tick, partition}])
 		}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -123,7 +124,7 @@ func (j *yearJob) work(_ context.Context, run *singleton.Run) error {
 	case run == nil: // the function runs without solotick
 		j.doLatestTick(time.Now())
 	case j.catchesUp:
-		j.doTicks(run.Since, run.Tick)
+		j.doTicks(runtest.Since(run), run.Tick)
 	default:
 		j.doLatestTick(run.Tick)
 	}

@@ -58,7 +58,7 @@ func longestWait(t *testing.T, calendar period.Calendar, expression, scheduleZon
 	var doneUntil time.Time
 	for doneUntil.Year() < 2028 {
 		tick := ticks.Next(since)
-		periods, err := calendar.Ended(&singleton.Run{Since: since, Tick: tick})
+		periods, err := calendar.Ended(singleton.NewRun(since, tick))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -49,7 +50,7 @@ func (c copier) failedStep(w *singletontest.World) (last Step) {
 }
 
 func TestRunFindsEachMistakeAtItsStep(t *testing.T) {
-	interval := func(run *singleton.Run) time.Time { return run.Since }
+	interval := func(run *singleton.Run) time.Time { return runtest.Since(run) }
 	lastHour := func(run *singleton.Run) time.Time { return run.Tick.Add(-time.Hour) }
 	rowOnly := func(*singleton.Run) any { return nil }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/describe"
@@ -108,7 +109,7 @@ func (s *Installation) Deploy(f *Function) *Function {
 	if settings.Partitions > 0 && f.Runtime != GoStart {
 		variables = append(variables, trigger.PartitionedVariable+"=true")
 	}
-	variables = append(variables, f.Variables...)
+	variables = append(variables, f.variables()...)
 
 	s.mu.Lock()
 	f.upstream, _, _ = strings.Cut(settings.After, ",")
@@ -136,9 +137,15 @@ func (s *Installation) Deploy(f *Function) *Function {
 
 func (f *Function) timeout() time.Duration { return cmp.Or(f.Timeout, 30*time.Second) }
 
+// variables returns f.Variables, after a default that lets a job start without an operator. The variable
+// SOLOTICK_FIRST_RUN_BY= gives the job the default of a deployed function instead.
+func (f *Function) variables() []string {
+	return append([]string{firstrun.Variable + "=" + firstrun.Distant}, f.Variables...)
+}
+
 // variable returns the last value of one of f.Variables, or "" if it is not set.
 func (f *Function) variable(name string) string {
-	for _, variable := range slices.Backward(f.Variables) {
+	for _, variable := range slices.Backward(f.variables()) {
 		if value, found := strings.CutPrefix(variable, name+"="); found {
 			return value
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -112,7 +113,7 @@ func (c call) due() time.Time {
 }
 
 func (c call) loop(ctx context.Context, run *singleton.Run) error {
-	since := run.Since
+	since := runtest.Since(run)
 	if !c.catchesUp {
 		since = c.due().Add(-time.Second)
 	}

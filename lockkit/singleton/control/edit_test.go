@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -36,7 +37,7 @@ func (w *world) wantCall(want call) {
 	w.Helper()
 	var got []call
 	res := w.run(want.tick, func(_ context.Context, run *singleton.Run) error {
-		got = append(got, call{run.Since.Sub(w.due), run.Tick.Sub(w.due), run.Cursor})
+		got = append(got, call{runtest.Since(run).Sub(w.due), run.Tick.Sub(w.due), run.Cursor})
 		return nil
 	})
 	if res.Outcome != singleton.Completed || len(got) != 1 || got[0] != want {

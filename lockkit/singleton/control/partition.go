@@ -90,6 +90,12 @@ func (c *Controls) readPartitions(ctx context.Context, s *State, item lockkit.It
 		return c.fail(s.Job, "read", err)
 	}
 
+	if !s.HasStart() { // otherwise the partitions' records are outdated
+		for _, p := range s.Partitions {
+			s.NoStart = NoStart(wire.StartWait(s.NoStart).Join(wire.StartWait(p.State.NoStart)))
+		}
+	}
+
 	if s.Chain != nil {
 		for i, p := range s.Partitions {
 			s.Chain.Invocations += invocations[i]

@@ -51,10 +51,10 @@ func ExampleCalendar_Each() {
 // Select a period's rows from Start to End, because a day does not always have 24 hours.
 func ExampleCalendar_Ended() {
 	days := period.Calendar{Unit: period.Day, TimeZone: "Europe/Berlin", First: "2026-03-01"}
-	run := &singleton.Run{ // in a handler, use its run
-		Since: time.Date(2026, time.March, 28, 4, 0, 0, 0, time.UTC),
-		Tick:  time.Date(2026, time.March, 30, 4, 0, 0, 0, time.UTC),
-	}
+	run := singleton.NewRun( // in a handler, use its run
+		time.Date(2026, time.March, 28, 4, 0, 0, 0, time.UTC),
+		time.Date(2026, time.March, 30, 4, 0, 0, 0, time.UTC),
+	)
 
 	ended, err := days.Ended(run)
 	if err != nil {

@@ -34,7 +34,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-const maxPeriods = 100_000 // in one run
+const (
+	maxPeriods = 100_000 // in one run
+
+	// allowance is how long after its first period a job without progress counts as new. A job that is renamed
+	// later would repeat that period.
+	allowance = 24 * time.Hour
+)
 
 // Calendar divides time into periods. All fields are required. Its methods validate them, so that an
 // invalid field fails a run and appears in the alert.
@@ -46,8 +52,9 @@ type Calendar struct {
 	// because a clock change would repeat an hour's key.
 	TimeZone string
 
-	// First is the key of the first period to process. A new job starts there, unless CatchUp or
-	// ExpectedInterval limits its first interval.
+	// First is the key of the first period to process. A new job starts there without an operator, if its
+	// first tick comes before that period ends, or on time within a day after it. Otherwise the job may be
+	// a renamed one, and waits for a start; see [singleton.Run.Interval].
 	//
 	// First has no default, because a copied date could bill years of the past.
 	//
@@ -103,13 +110,15 @@ func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(cont
 	})
 }
 
-// Ended returns the periods with run.Since < End <= run.Tick, oldest first, and none before First. A
+// Ended returns the periods that end in the run's interval, oldest first, and none before First. A
 // resumed run gets the same periods, so a job can use them in a loop over rows, such as [singleton.Pages].
 //
 // A day starts at its first local moment, even if a clock change skips or repeats midnight. A date that
 // the time zone skips has no period.
 //
-// Ended fails if a field is invalid, if the run has no tick, or if there are more than 100,000 periods.
+// Ended fails if a field is invalid, if the run has no tick or waits for a start, or if there are more than
+// 100,000 periods. It also fails in a forced rerun of a tick from before the first period's end, which
+// would do nothing.
 func (c Calendar) Ended(run *singleton.Run) ([]Period, error) {
 	date, zone, err := c.parse()
 	if err != nil {
@@ -119,7 +128,11 @@ func (c Calendar) Ended(run *singleton.Run) ([]Period, error) {
 		return nil, errors.New("period: a calendar needs a tick: use --tick now, or a trigger that sends the scheduled time")
 	}
 
-	if recent := c.Unit.truncate(run.Since.UTC().Add(-maxOffset)); recent.After(date) {
+	since, err := c.since(run, date, zone)
+	if err != nil {
+		return nil, err
+	}
+	if recent := c.Unit.truncate(since.UTC().Add(-maxOffset)); recent.After(date) {
 		date = recent // earlier periods ended before the interval, in any zone
 	}
 
@@ -132,7 +145,7 @@ func (c Calendar) Ended(run *singleton.Run) ([]Period, error) {
 			return periods, nil
 		}
 
-		if end.After(run.Since) && end.After(start) {
+		if end.After(since) && end.After(start) {
 			periods = append(periods, Period{Key: c.Unit.key(date), Start: start, End: end})
 		}
 		date = next
@@ -140,6 +153,33 @@ func (c Calendar) Ended(run *singleton.Run) ([]Period, error) {
 	}
 	return nil, fmt.Errorf("period: more than %d periods have ended, from %q: set the calendar's first %s to a later one",
 		maxPeriods, periods[0].Key, c.Unit)
+}
+
+// since returns the time after which the run's periods end. It asks for the run's start only if the first period,
+// which is on the given date, cannot serve as the start.
+func (c Calendar) since(run *singleton.Run, date time.Time, zone *time.Location) (time.Time, error) {
+	second := c.Unit.next(date)
+	start := firstMoment(date, zone)
+	end := firstMoment(second, zone)
+	facts := run.CalendarFacts()
+
+	if run.Tick.Before(end) {
+		if facts.WholeRerun {
+			return start, fmt.Errorf("period: the rerun would do nothing, because its tick is before the end of the first %s, %s: set an earlier First", c.Unit, c.First)
+		}
+		return start, nil
+	}
+
+	onTime := facts.Fresh && run.Tick.Sub(end) < allowance && run.Tick.Before(firstMoment(c.Unit.next(second), zone))
+	switch isNew := !run.HasInterval() || facts.Assumed; {
+	case isNew && onTime:
+		return start, nil
+	case !run.HasInterval():
+		return start, run.AskForStart(start)
+	}
+
+	since, _, err := run.Interval()
+	return since, err
 }
 
 // parse validates the fields, and returns the first period's date and the time zone.

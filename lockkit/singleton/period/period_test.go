@@ -42,7 +42,7 @@ func sharedCases(tb testing.TB) (cases []sharedCase) {
 func TestEndedPassesSharedCases(t *testing.T) {
 	for _, c := range sharedCases(t) {
 		t.Run(c.Name, func(t *testing.T) {
-			periods, err := c.Ended(&singleton.Run{Since: c.Since, Tick: c.Tick})
+			periods, err := c.Ended(singleton.NewRun(c.Since, c.Tick))
 			var got [][3]string
 			for _, p := range periods {
 				got = append(got, [3]string{p.Key, p.Start.Format(time.RFC3339Nano), p.End.Format(time.RFC3339Nano)})

@@ -97,7 +97,7 @@ func wantEachOnce(t *testing.T, calendar period.Calendar, ticks []time.Time, per
 			periods = periods[1:]
 		}
 
-		got, err := calendar.Ended(&singleton.Run{Since: since, Tick: tick})
+		got, err := calendar.Ended(singleton.NewRun(since, tick))
 		if err != nil {
 			t.Fatal(err)
 		}

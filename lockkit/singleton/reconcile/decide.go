@@ -67,7 +67,7 @@ func decide(p wire.Progress, t target, why prompt, firstDelay time.Duration, now
 
 	last, _ := wire.ReadRecord(t.item[lockkit.AttrPrev])
 	switch {
-	case t.phase(p, now) != phase.Ready:
+	case t.phase(p, now) != phase.Ready, p.WaitsForStart(t.item):
 		return retry, false
 	case why == onFailure && retry.Attempts > 0 && retry.PeriodAttempts > 0: // no progress and no new request
 		return retry, false

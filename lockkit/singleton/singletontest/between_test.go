@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -32,7 +33,7 @@ func TestBetweenTicksAddsRowsForTheNextTick(t *testing.T) {
 				for _, id := range ids[slices.Index(ids, run.Cursor)+1:] {
 					key := lockkit.Item{"id": text(id)}
 					due, ok := p.World().DB.Item(bills, key)["due"].(*types.AttributeValueMemberS)
-					if !ok || due.Value > run.Tick.Format(time.RFC3339) || useSince && due.Value <= run.Since.Format(time.RFC3339) {
+					if !ok || due.Value > run.Tick.Format(time.RFC3339) || useSince && due.Value <= runtest.Since(run).Format(time.RFC3339) {
 						continue
 					}
 					update := sendUpdate(run)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -28,7 +29,7 @@ func TestCommittingJobPassesEveryPoint(t *testing.T) {
 func meter(yieldAfter int) singletontest.Program {
 	return func(*singletontest.Process) singleton.Work {
 		return func(ctx context.Context, run *singleton.Run) error {
-			at, last := hourOf(run.Since), hourOf(run.Tick)
+			at, last := hourOf(runtest.Since(run)), hourOf(run.Tick)
 			if run.Cursor != "" {
 				from, err := strconv.Atoi(run.Cursor)
 				if err != nil {

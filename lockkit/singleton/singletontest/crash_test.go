@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/repo/golden"
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -155,7 +156,7 @@ func TestRunWithoutTickExposesBugs(t *testing.T) {
 			return idempotent(ctx, client, run)
 		}, "panicked instead: no price list for the year 1"},
 		"panics on a zero Since": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
-			hours := make([]int, run.Tick.Sub(run.Since)/time.Hour) // length 1 for a normal tick
+			hours := make([]int, run.Tick.Sub(runtest.Since(run))/time.Hour) // length 1 for a normal tick
 			hours[0]++
 			return idempotent(ctx, client, run)
 		}, "panicked instead: runtime error: index out of range"},

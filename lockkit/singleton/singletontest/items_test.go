@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -26,7 +27,7 @@ func TestCrashEverywhereCrashesBetweenEffectAndCheckpoint(t *testing.T) {
 		return func(ctx context.Context, run *singleton.Run) error {
 			return singleton.Items(ctx, run, singleton.Loop[string]{
 				List: func(_ context.Context, after string) ([]string, bool, error) {
-					if !run.Since.Before(due) || run.Tick.Before(due) {
+					if !runtest.Since(run).Before(due) || run.Tick.Before(due) {
 						return nil, false, nil
 					}
 					return recipients[slices.Index(recipients, after)+1:], false, nil

@@ -65,11 +65,15 @@ func ledger(_ context.Context, run *solotick.Run) error {
 	if _, err := os.Stat(os.Getenv("TEST_DIR") + "/ledger-closed"); err == nil {
 		return errors.New("the ledger is closed")
 	}
+	since, tick, err := run.Interval()
+	if err != nil {
+		return err
+	}
 	log, err := openLog()
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(log, run.Since.UTC().Format(time.RFC3339), run.Tick.UTC().Format(time.RFC3339))
+	fmt.Fprintln(log, since.UTC().Format(time.RFC3339), tick.UTC().Format(time.RFC3339))
 	return log.Close()
 }
 

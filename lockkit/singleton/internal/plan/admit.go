@@ -107,6 +107,7 @@ func (c Claim) join(p wire.Progress) (Claim, error) {
 	case c.Delivery.Partitioned:
 		token, _ := attribute.Integer(p.Item[lockkit.AttrFence]) // an operator may have raised it since the tick opened
 		c.Open = p.Cursor
+		c.JobItem = p.Item
 		c.Floor = max(p.Cursor.Open.Floor, token)
 	case p.Cursor.IsOpen() && c.Spec.Partitions > 0:
 		c.Open = p.Cursor

@@ -7,6 +7,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -14,12 +15,13 @@ import (
 
 // Claim is the first half of planning: what a run knows before it acquires a lock.
 type Claim struct {
-	Spec     job.Spec    // with defaults applied
-	HasFinal bool        // the job has a final handler
-	InOrder  bool        // the job uses singleton.WithTickOrder
-	Delivery events.Tick // the event
-	Began    time.Time   // start of the run by the local clock, for the MaxAge check
-	Listed   Waiter      // this run's entry in the item's list of waiting runs, once it has joined
+	Spec     job.Spec      // with defaults applied
+	HasFinal bool          // the job has a final handler
+	InOrder  bool          // the job uses singleton.WithTickOrder
+	Start    firstrun.Rule // applies if the job has no start
+	Delivery events.Tick   // the event
+	Began    time.Time     // start of the run by the local clock, for the MaxAge check
+	Listed   Waiter        // this run's entry in the item's list of waiting runs, once it has joined
 
 	// Admit sets the fields below, for a job with FinishWithin.
 	Chained bool        // the observer continues this tick until it is completed
@@ -28,6 +30,7 @@ type Claim struct {
 	Renewed time.Time   // [wire.Chain.First], which an operator's request for work advances
 
 	JobUndone wire.UndoneList // from the job's item, at admission
+	JobItem   lockkit.Item    // for a partition: the job's item, at admission
 
 	// Remains comes from the partitions of the tick that the run closes, from the cursor of a final
 	// handler, or from a handler that has returned.
@@ -68,7 +71,7 @@ func (c Claim) Unobserved(p wire.Progress, item lockkit.Item, clock Clock) bool 
 	}
 	retry := p.Retry(item)
 	neverInvoked := retry.Total == 0
-	couldStart := retry.Wait.IsZero() && item[lockkit.AttrOwner] == nil && p.Chain.StoppedBy == ""
+	couldStart := retry.Wait.IsZero() && item[lockkit.AttrOwner] == nil && p.Chain.StoppedBy == "" && item[wire.AttrNoStart] == nil
 	observerIsLate := !p.Chain.First.IsZero() && clock.Local.Sub(p.Chain.First) > observerTime
 	return neverInvoked && couldStart && observerIsLate
 }

@@ -271,9 +271,6 @@ func (p Plan) HandlerCursor() string {
 	return p.Cursor
 }
 
-// LacksProgress reports whether the run has a tick, and the job has neither a completed tick nor a cursor.
-func (p Plan) LacksProgress() bool { return p.First && p.Found[lockkit.AttrCursor] == nil }
-
 // IsFinal reports whether the run is the final step of its tick.
 func (p Plan) IsFinal() bool { return p.Handler == Final || p.Kind == Closing }
 

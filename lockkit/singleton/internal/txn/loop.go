@@ -40,6 +40,8 @@ func (t *Sequence) BeginLoop() error {
 	defer t.mu.Unlock()
 	l := &t.loop
 	switch {
+	case t.forbidden != nil:
+		return t.forbidden
 	case t.phase == phaseYielded:
 		return ErrYielded
 	case l.running || l.finished:

@@ -13,19 +13,20 @@ import (
 
 // Keys of a cursor on the item.
 const (
-	keyCursorTick  = "tick"  // N, Unix ms
-	keyCursorData  = "data"  // S
-	keyCursorSince = "since" // N, Unix ms; optional; may encode Go's zero time
-	keyCursorGap   = "gap"   // N, Unix ms; optional
-	keyCursorSaved = "at"    // N, Unix ms; optional
-	keyCursorLoop  = "loop"  // BOOL, true; optional
-	keyCursorEdit  = "edit"  // BOOL, true; optional
-	keyCursorLeft  = "left"  // M, an Undone; optional
-	keyCursorLast  = "last"  // S; optional
-	keySplitCount  = "count" // N; optional
-	keySplitIndex  = "index" // N; optional
-	keyWaitUntil   = "wait"  // N, Unix ms; optional
-	keyWaitAsked   = "asked" // N, Unix ms; present with keyWaitUntil
+	keyCursorTick  = "tick"    // N, Unix ms
+	keyCursorData  = "data"    // S
+	keyCursorSince = "since"   // N, Unix ms; optional; may encode Go's zero time
+	keyCursorGap   = "gap"     // N, Unix ms; optional
+	keyCursorSaved = "at"      // N, Unix ms; optional
+	keyCursorLoop  = "loop"    // BOOL, true; optional
+	keyCursorEdit  = "edit"    // BOOL, true; optional
+	keyCursorGuess = "unknown" // BOOL, true; optional
+	keyCursorLeft  = "left"    // M, an Undone; optional
+	keyCursorLast  = "last"    // S; optional
+	keySplitCount  = "count"   // N; optional
+	keySplitIndex  = "index"   // N; optional
+	keyWaitUntil   = "wait"    // N, Unix ms; optional
+	keyWaitAsked   = "asked"   // N, Unix ms; present with keyWaitUntil
 )
 
 // Cursor is a position in the interval (Since, Tick]. The zero value means no cursor.
@@ -39,6 +40,8 @@ type Cursor struct { //nolint:recvcheck // only decoding takes a pointer
 	Since    time.Time
 	// GapFrom is set if CatchUp excluded the time from GapFrom to Since.
 	GapFrom time.Time
+	// UnknownStart is set if the job had no start, so that Since is a guess which no handler has seen.
+	UnknownStart bool
 
 	// Final is set if a run without partitions, such as a forced rerun, has finished its main
 	// handler. Data then belongs to the final handler and may be empty.
@@ -140,6 +143,7 @@ func (c Cursor) Value() types.AttributeValue {
 		}
 	}
 
+	putFlag(m, keyCursorGuess, c.UnknownStart)
 	putFlag(m, keyCursorLoop, c.Loop)
 	putFlag(m, keyCursorEdit, c.Edited)
 	putText(m, keyCursorLast, c.Last)
@@ -185,6 +189,7 @@ func decodeCursor(v types.AttributeValue) (Cursor, error) {
 	}
 
 	c := Cursor{Tick: readTime(m.Value[keyCursorTick]), Saved: readTime(m.Value[keyCursorSaved])}
+	c.UnknownStart = m.Value[keyCursorGuess] != nil
 	c.Loop = m.Value[keyCursorLoop] != nil
 	c.Left = decodeUndone(m.Value[keyCursorLeft])
 	c.Edited = m.Value[keyCursorEdit] != nil

@@ -1,0 +1,79 @@
+package plan
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/base/firstrun"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+)
+
+// This file decides whether a run knows where its interval starts, and records the runs that wait for a start.
+
+// freshFor is how long a tick counts as on time for a new calendar. A renamed job could repeat a period with a
+// longer allowance.
+const freshFor = 24 * time.Hour
+
+// jobItem returns the item with the job's progress. A partition's own item has only its position.
+func (p Plan) jobItem() lockkit.Item {
+	if p.Kind == Partition {
+		return p.JobItem
+	}
+	return p.Found
+}
+
+// lacksStart reports whether the run needs a start that the job's item does not have.
+func (p Plan) lacksStart() bool {
+	return p.Kind != Tickless && p.Kind != Rerun && !wire.HasStart(p.jobItem())
+}
+
+func (p Plan) isMoved() bool {
+	_, moved := wire.ReadMoved(p.jobItem())
+	return moved
+}
+
+// UnknownStart reports whether Since is only a guess, which the handler must not see.
+func (p Plan) UnknownStart() bool {
+	return p.Start != firstrun.Direct && p.lacksStart() && (p.Start != firstrun.Assume || p.isMoved())
+}
+
+// StartFacts returns what a calendar needs to know of the run.
+func (p Plan) StartFacts() firstrun.Facts {
+	return firstrun.Facts{
+		Since:      p.Since,
+		Assumed:    p.Start == firstrun.Assume && p.jobItem()[lockkit.AttrTick] == nil,
+		Fresh:      !p.Delivery.Force && p.Began.Sub(p.Tick) < freshFor && !p.isMoved(),
+		WholeRerun: p.Kind == Rerun && !itemloop.IsRetry(p.RerunID),
+	}
+}
+
+// StoreWait makes a release record that the run has waited for a start. The calendar argument is the start of a
+// calendar's first period, or zero.
+func (p Plan) StoreWait(add *wire.Addition, calendar time.Time) {
+	queued, _ := wire.PendingTick(p.jobItem()) // an invalid tick counts as none
+	wait := wire.ReadStartWait(p.Found)
+	for _, newest := range []time.Time{p.Tick, p.Next, queued} {
+		wait = wait.Join(wire.StartWait{First: p.Tick, Last: newest, Calendar: calendar})
+	}
+	add.Put(wire.AttrNoStart, wait.Value())
+}
+
+// EndWait makes the release of a tick that neither completed nor waited record that the job no longer waits. The
+// oldest tick that waited stays, because a start must not be later than that tick.
+func (p Plan) EndWait(add *wire.Addition) {
+	wait := wire.ReadStartWait(p.Found)
+	if !wait.Last.IsZero() && p.Kind != Tickless && p.Kind != Rerun {
+		wait.Last = time.Time{}
+		add.Put(wire.AttrNoStart, wait.Value())
+	}
+}
+
+// completeStart makes the write that completes a tick record that this tick is the job's start.
+func (p Plan) completeStart(add *wire.Addition) {
+	for _, name := range []string{wire.AttrNoStart, wire.AttrMoved} {
+		if p.Found[name] != nil && p.Kind != Rerun {
+			add.Delete(name)
+		}
+	}
+}

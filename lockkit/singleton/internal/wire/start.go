@@ -1,0 +1,100 @@
+package wire
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// The attributes that say whether a job knows where its work starts.
+const (
+	AttrNoStart = "nostart" // M, a [StartWait]
+	AttrMoved   = "moved"   // M, a [Moved]
+	AttrStated  = "stated"  // N, Unix ms, the time at which an operator started the job; no run has processed it
+)
+
+// StartWait records the runs that needed a start which their lock did not have. A partition records its own
+// runs. A completed tick removes the record.
+type StartWait struct {
+	// First is the oldest tick that has waited.
+	First time.Time
+	// Last is the newest tick that the job had when a run waited. It is zero if a later run has ended in
+	// another way.
+	Last time.Time
+	// Calendar is the start of a calendar's first period, if a calendar has asked.
+	Calendar time.Time
+}
+
+// Value encodes the record.
+func (w StartWait) Value() types.AttributeValue {
+	m := lockkit.Item{}
+	for key, t := range map[string]time.Time{"first": w.First, "last": w.Last, "calendar": w.Calendar} {
+		if !t.IsZero() {
+			m[key] = timeValue(t)
+		}
+	}
+	return &types.AttributeValueMemberM{Value: m}
+}
+
+// ReadStartWait decodes [AttrNoStart]. Malformed fields decode as zero, so that the job runs again.
+func ReadStartWait(item lockkit.Item) StartWait {
+	m := mapOf(item[AttrNoStart])
+	return StartWait{First: readTime(m["first"]), Last: readTime(m["last"]), Calendar: readTime(m["calendar"])}
+}
+
+// Join returns the record of the runs of both w and later.
+func (w StartWait) Join(later StartWait) StartWait {
+	if w.First.IsZero() || (!later.First.IsZero() && later.First.Before(w.First)) {
+		w.First = later.First
+	}
+	if later.Last.After(w.Last) {
+		w.Last = later.Last
+	}
+	w.Calendar = cmp.Or(later.Calendar, w.Calendar)
+	return w
+}
+
+// Moved records that an operator has copied a lock's progress to another job. The lock keeps its tick, but that
+// tick is not a start, because the other job does the later work.
+type Moved struct {
+	To string // the other job's lock
+	At time.Time
+}
+
+// Value encodes the record.
+func (m Moved) Value() types.AttributeValue {
+	return &types.AttributeValueMemberM{Value: lockkit.Item{"to": attribute.String(m.To), KeyAt: timeValue(m.At)}}
+}
+
+// ReadMoved decodes [AttrMoved]. A malformed value also marks the lock as moved.
+func ReadMoved(item lockkit.Item) (_ Moved, moved bool) {
+	m := mapOf(item[AttrMoved])
+	return Moved{To: text(m["to"]), At: readTime(m[KeyAt])}, item[AttrMoved] != nil
+}
+
+// Stated returns the time in [AttrStated], or zero.
+func Stated(item lockkit.Item) time.Time { return readTime(item[AttrStated]) }
+
+// HasStart reports whether a job's item says where the next interval starts: at a completed tick, at a stated
+// start, or where a cursor with a known start says.
+func HasStart(item lockkit.Item) bool {
+	if _, moved := ReadMoved(item); moved {
+		return false
+	}
+	if item[lockkit.AttrTick] != nil {
+		return true
+	}
+	c, _ := ReadCursor(item) // an invalid cursor fails every run
+	return c.Exists() && !c.UnknownStart
+}
+
+// WaitsForStart reports whether the job's own lock or a partition's lock has already waited for the job's newest
+// tick, so that another attempt would end in the same way.
+func (p Progress) WaitsForStart(item lockkit.Item) bool {
+	last := ReadStartWait(item).Last
+	return !last.IsZero() && !last.Before(p.Pending) && !HasStart(p.Item)
+}
