@@ -43,6 +43,6 @@ func TestStoredFormatOfLock(t *testing.T) {
 func TestStoredFormatOfAttributeNames(t *testing.T) {
 	const names = "_type owner rvn fence leaseMs holder at until " +
 		"run prev tick t0 gap pending step cursor stop paused chain retry rerun waiting " +
-		"fired ignored redo restart skipped undone upstream"
+		"fired ignored moved nostart redo restart skipped stated undone upstream"
 	stored.Values(t, map[string]string{names: strings.Join(lockkit.Reserved(), " ")})
 }

@@ -261,7 +261,7 @@ func TestOldFormatDeadRunIsTakenOver(t *testing.T) {
 				if !ran[0].Tick.Equal(died) || !runtest.Since(ran[0]).Equal(midnight) || ran[0].Cursor != was.cursor {
 					t.Errorf("the first run is %+v, want %+v", ran[0], was)
 				}
-				if was.newest.After(died) && (len(ran) != 2 || !ran[1].Since.Equal(died) || !ran[1].Tick.Equal(was.newest) || ran[1].Cursor != "") {
+				if was.newest.After(died) && (len(ran) != 2 || !runtest.Since(ran[1]).Equal(died) || !ran[1].Tick.Equal(was.newest) || ran[1].Cursor != "") {
 					t.Errorf("%d runs, the last is %+v", len(ran), ran[len(ran)-1])
 				}
 				if f := res.Takeover; f == nil || f.Token != 946684801002 || !f.Tick.Equal(died) || !f.Started.Equal(died.Add(time.Second)) || f.RequestID != was.request || f.Holder != "2000/01/01/report[$LATEST]4f1c" || f.UnknownClient {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/driver"
@@ -56,6 +58,8 @@ type stack struct {
 	locks   *lockkit.LockTable
 	ctl     *control.Controls
 	pending sync.WaitGroup
+
+	needsStart atomic.Bool // the job runs with the default of a deployed function
 
 	mu  sync.Mutex
 	fn  function
@@ -170,6 +174,9 @@ func (s *stack) run(tick events.Tick) (singleton.Result, error) {
 	fn, p := s.deployed(), s.Process()
 	ctx, cancel := context.WithTimeout(context.WithValue(s.T.Context(), processKey{}, p), fn.spec.Timeout)
 	defer cancel()
+	if s.needsStart.Load() {
+		ctx = firstrun.With(ctx, name, "")
+	}
 	input, err := events.Encode(tick, time.Now())
 	s.ok(err)
 	res, err := singleton.Handler(p.Locks(), fn.spec, fn.work, singleton.WithFinal(fn.final), singleton.WithPublisher(s))(ctx, input)

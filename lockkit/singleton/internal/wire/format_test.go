@@ -48,6 +48,7 @@ func TestStoredFormatOfProgress(t *testing.T) {
 		{stored.Item{"t0": 7}, valid(Start)},
 		{stored.Item{"pending": 7}, valid(PendingTick)},
 		{stored.Item{"restart": 7}, Restart},
+		{stored.Item{"stated": 7}, Stated},
 		{stored.Item{"fired": 7, "tick": 7}, RuleTick},
 	} {
 		if got := c.read(c.literal.SDK()); !got.Equal(milli(7)) {
@@ -69,6 +70,16 @@ func TestStoredFormatOfProgress(t *testing.T) {
 	if !NoStart().Equal(milli(1000)) {
 		t.Errorf("an interval without a lower bound starts at %s", NoStart())
 	}
+}
+
+func TestStoredFormatOfStart(t *testing.T) {
+	wait := pin(t, AttrNoStart, stored.Item{"nostart": stored.Item{"first": 2, "last": 3, "calendar": 1}},
+		StartWait{First: milli(2), Last: milli(3), Calendar: milli(1)}, ReadStartWait)
+	stored.Complete(t, wait)
+
+	moved := pin(t, AttrMoved, stored.Item{"moved": stored.Item{"to": "report", "at": 1}}, Moved{To: "report", At: milli(1)},
+		func(item lockkit.Item) Moved { m, _ := ReadMoved(item); return m })
+	stored.Complete(t, moved)
 }
 
 func TestStoredFormatOfRunRecords(t *testing.T) {
@@ -117,11 +128,11 @@ func TestStoredFormatOfWaiters(t *testing.T) {
 func TestStoredFormatOfCursors(t *testing.T) {
 	cursor := pin(t, lockkit.AttrCursor,
 		stored.Item{"cursor": stored.Item{
-			"tick": 3, "data": "position", "since": 2, "gap": 1, "loop": true, "edit": true, "last": "earlier",
+			"tick": 3, "data": "position", "since": 2, "gap": 1, "unknown": true, "loop": true, "edit": true, "last": "earlier",
 			"pages": 1, "lap": "c6c1c9a9c8543f1e", "index": 4, "count": 5, "at": 6, "wait": 8, "asked": 7,
 		}},
 		Cursor{
-			Tick: milli(3), Data: "position", HasSince: true, Since: milli(2), GapFrom: milli(1), Loop: true, Edited: true, Last: "earlier",
+			Tick: milli(3), Data: "position", HasSince: true, Since: milli(2), GapFrom: milli(1), UnknownStart: true, Loop: true, Edited: true, Last: "earlier",
 			Lap: Lap{}.Pass("next"), Split: Split{Index: 4, Count: 5}, Saved: milli(6), Wait: Wait{Until: milli(8), Asked: milli(7)},
 		}, valid(ReadCursor))
 
