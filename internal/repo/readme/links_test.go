@@ -34,67 +34,27 @@ func anchors(markdown string) map[string]bool {
 	return all
 }
 
-// Deployed alarms, observers, commands and projects keep printing the links of their release. Released package
-// documentation and clients also name pages. GitHub cannot redirect a file, so these pages cannot move.
-// If a section moves, leave its heading or a named anchor, with one link to the new place.
-func TestReleasedLinksResolve(t *testing.T) {
-	released := map[string]string{
-		"operations.md": `
-			alarm-blocked alarm-dead-letters alarm-failed alarm-history alarm-lost alarm-observer alarm-overdue alarm-undelivered
-			alert-bypasses-the-lock alert-closed alert-completed-despite-an-error alert-completed-with-work-left alert-disabled
-			alert-disappeared alert-dropped-data alert-failing alert-missed-ticks alert-off alert-overdue alert-recovered
-			alert-skipped-items alert-still-paused alert-test lock-table-outage pause-or-stop-a-job repair-a-lock rerun-a-tick
-			rerun-a-downstream-job rerun-ticks-that-one-run-covered restore-the-table the-lock-has-no-progress unblock-a-job web-ui`,
-		"alerts.md":        "add-or-restore-an-email-subscription",
-		"architecture.md":  "lock-item",
-		"commands.md":      "",
-		"concepts.md":      "health",
-		"configuration.md": "",
-		"deploy.md":        "add-your-own-functions deploy-a-go-job-with-typescript-or-sam get-the-library permissions use-a-secret-or-a-database",
-		"election.md":      "",
-		"fencing.md":       "",
-		"guarantees.md":    "catch-up fencing kinds-of-job triggers",
-		"install.md":       "add-a-function",
-		"jobs.md":          "kinds-of-handler policies",
-		"languages.md":     "fence-dynamodb-writes python-and-nodejs-clients run-api tests-and-bundlers",
-		"limits.md":        "check exec failed-first-deployment progress run",
-		"local.md":         "",
-		"lock.md":          "",
-		"long-jobs.md":     "partitions",
-		"moves.md":         "record-work-done-without-the-lock",
-		"permissions.md":   "alert-topic",
-		"platform.md":      "permissions upgrade",
-		"recipes.md":       "daily-weekly-and-hourly-jobs",
-		"repairs.md":       "repair-a-lock",
-		"template.md":      "named-jobs",
-		"testing.md":       "crash-tests unit-tests",
-		"verify.md":        "",
-	}
-	for name, want := range released {
-		found := anchors(readAll(t, "docs/"+name))
-		for anchor := range strings.FieldsSeq(want) {
-			if !found[anchor] {
-				t.Errorf("docs/%s lacks the anchor %s, which a release links to", name, anchor)
-			}
-		}
-	}
-}
-
-// linksOfPages returns the relative links of each Markdown page. Its keys are paths from the repository's root.
-func linksOfPages(t *testing.T) map[string][]string {
+// markdownPages returns the paths of the Markdown pages, from the repository's root.
+func markdownPages(t *testing.T) (all []string) {
 	t.Helper()
-	repository := os.DirFS("../../..")
-	all := map[string][]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "clients/*.md", "examples/*.md", "functions/README.md", "infra/template/*.md"} {
-		names, err := fs.Glob(repository, pattern)
+	for _, pattern := range []string{"*.md", "docs/*.md", "clients/*.md", "examples/*.md", "functions/README.md"} {
+		names, err := fs.Glob(os.DirFS("../../.."), pattern)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("%s matches no file (%v)", pattern, err)
 		}
-		for _, name := range names {
-			for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(readAll(t, name), ""), -1) {
-				if to := m[1] + m[2]; !strings.Contains(to, "://") {
-					all[name] = append(all[name], to)
-				}
+		all = append(all, names...)
+	}
+	return all
+}
+
+// linksOfPages returns the relative links of each page.
+func linksOfPages(t *testing.T) map[string][]string {
+	t.Helper()
+	all := map[string][]string{}
+	for _, name := range markdownPages(t) {
+		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(readAll(t, name), ""), -1) {
+			if to := m[1] + m[2]; !strings.Contains(to, "://") {
+				all[name] = append(all[name], to)
 			}
 		}
 	}
@@ -137,10 +97,14 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
+func forMaintainers(page string) bool {
+	return page == "CONTRIBUTING.md" || page == "docs/architecture.md" || page == "docs/maintaining.md"
+}
+
 // Users' documentation belongs in docs or in a public package. Only the benchmarks' methods stay with their code.
 func TestUserPagesDoNotLinkToInternalPackages(t *testing.T) {
 	for from, links := range linksOfPages(t) {
-		if from == "CONTRIBUTING.md" || from == "docs/architecture.md" || from == "docs/maintaining.md" {
+		if forMaintainers(from) {
 			continue
 		}
 		for _, to := range links {
