@@ -50,8 +50,8 @@ export type Info = {
 export type Start = {
     Start: string;
     MaxSkips?: number;
-    Tokens?: true;
-    Partitioned?: true;
+    Tokens?: boolean;
+    Partitioned?: boolean;
 };
 export type Functions = Record<string, (call: any) => Promise<any>>;
 /** A rejected request. The code is DynamoDB's, or one such as LeaseLost, NoRun or WrapperTooOld. */
