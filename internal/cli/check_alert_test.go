@@ -58,10 +58,6 @@ func testCheckSendsTestAlert(t *testing.T) {
 	w.want(exitCannotRun, "check --test-alert nothing", "nothing")
 	w.account.Fail("PutEvents", "AccessDeniedException")
 	w.want(exitFailed, "check --test-alert", "PutEvents", "AccessDeniedException")
-
-	// An earlier observer ignores the request's field.
-	function.handle = func(ctx context.Context, _ json.RawMessage) error { return o.Handle(ctx, []byte(`{"other":{}}`)) }
-	w.want(exitFailed, "check --test-alert", "solotick --region us-east-1 install")
 }
 
 func TestTestAlertUsesObserverOfStack(t *testing.T) {

@@ -295,18 +295,6 @@ func TestWhyPrintsCommandForLog(t *testing.T) {
 	w.want(exitFailed, "why report --at "+ran.Tick.Format(time.RFC3339), "aws logs tail /logs/report --log-stream-names '2026/12/25/[$LATEST]0a' --since "+since+" --region ")
 }
 
-func TestResendRunsNothingOnOldFunction(t *testing.T) {
-	inVirtualTime(t, testResendRunsNothingOnOldFunction)
-}
-
-func testResendRunsNothingOnOldFunction(t *testing.T) {
-	l := newLedger(t, 10)
-	l.old = true
-	if l.want(exitCannotRun, backfillLedger+" --yes --resend", "too old for --resend"); len(l.writes) > 0 {
-		t.Errorf("wrote %v", l.writes)
-	}
-}
-
 func TestProgressSelectsRerunWhileTickIsUnfinished(t *testing.T) {
 	inVirtualTime(t, testProgressSelectsRerunWhileTickIsUnfinished)
 }

@@ -19,7 +19,6 @@ import (
 // layer records the events that an adopted function's handler receives.
 type layer struct {
 	*nightlyReport
-	old    bool // the wrapper does not know the marker of a forced run
 	events []string
 	before func() // runs before each invocation
 }
@@ -34,9 +33,6 @@ func newLayer(t *testing.T) *layer {
 func (l *layer) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
 	_, usual := l.config.Receive(input)
 	l.events = append(l.events, string(usual))
-	if l.old {
-		input = usual
-	}
 	if l.before != nil {
 		l.before()
 	}
@@ -56,30 +52,6 @@ func testForcedRunOfAdoptedFunctionDeliversUsualEvent(t *testing.T) {
 	if first, forced := id.ReplaceAllString(l.events[0], ""), id.ReplaceAllString(l.events[1], ""); forced != first || strings.Contains(forced, "force") {
 		t.Errorf("forced event %s, want %s", l.events[1], l.events[0])
 	}
-}
-
-func TestForcedRunWorksWithOldLayer(t *testing.T) { inVirtualTime(t, testForcedRunWorksWithOldLayer) }
-
-func testForcedRunWorksWithOldLayer(t *testing.T) {
-	l := newLayer(t)
-	l.old = true
-	l.want(exitOK, "run report --tick 2025-03-04 --force --yes") // the tick is not completed
-	l.wantCalls(1)
-	for _, day := range []string{"2025-03-01", "2025-03-04"} { // superseded, and duplicate
-		l.want(exitOK, "run report --force --yes --tick "+day)
-		l.wantCalls(1)
-	}
-	l.events = nil
-	l.want(exitOK, "run report --force --yes --from 2025-03-01 --to 2025-03-03")
-	l.wantCalls(3)
-	if len(l.events) != 4 {
-		t.Fatalf("%d invocations, want one that detects the layer and one for each tick", len(l.events))
-	}
-	if got := l.config.Classify([]byte(l.events[3])).Tick; !got.Force || got.Time.Sub(got.Since) != 24*time.Hour {
-		t.Errorf("the last event is %+v, want a forced tick with an interval of one day", got)
-	}
-	l.want(exitCannotRun, "run report --force --yes --resend --tick 2025-03-04", "too old for --resend")
-	l.wantCalls(0)
 }
 
 func TestBackfillStartsNoRerunWhileTickWaits(t *testing.T) {

@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
@@ -36,8 +36,8 @@ type ledger struct {
 
 	// before, if set, is called before each page, and can make the run fail.
 	before func(day, page int) error
-	// old makes the function reject rerun IDs, as earlier releases do.
-	old bool
+	// withoutID removes the rerun ID from each event, to force a tick as a direct invocation does.
+	withoutID bool
 
 	writesMu sync.Mutex
 	writes   []string // such as "2-3:0" for page 0 of the interval from January 2 to January 3
@@ -78,9 +78,8 @@ func newLedger(t *testing.T, done int, changes ...func(*job.Spec)) *ledger {
 }
 
 func (l *ledger) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
-	if l.old && bytes.Contains(input, []byte("solotick_rerun")) {
-		payload, err := json.Marshal(map[string]string{"errorMessage": `invalid input: unknown fields "solotick_rerun"`})
-		return lambda.Result{FunctionError: "InputError", Payload: payload}, err
+	if l.withoutID {
+		input = regexp.MustCompile(`,"solotick_rerun":"[^"]*"`).ReplaceAll(input, nil)
 	}
 	return l.testAccount.Invoke(context.WithoutCancel(ctx), function, input) // Lambda ignores a disconnect
 }
@@ -150,12 +149,18 @@ func (l *ledger) printedCommand() string {
 const backfillLedger = "run ledger --from 2026-01-03 --to 2026-01-05 --force"
 
 // failedBackfill returns a job whose backfill has stopped at the second page of its second tick.
-func failedBackfill(t *testing.T, old bool) *ledger {
+func failedBackfill(t *testing.T, withoutID bool) *ledger {
 	t.Helper()
 	l := newLedger(t, 10)
-	l.old = old
+	l.withoutID = withoutID
 	l.at(4, 1, func() error { return errors.New("disk full") })
 	l.want(exitFailed, backfillLedger+" --yes", "disk full", "to resume")
+	l.withoutID = false
+
+	state, err := control.New(l.Locks).Look(t.Context(), "ledger")
+	if err != nil || state.Rerun == nil || (state.Rerun.ID == "") != withoutID {
+		t.Fatalf("got the rerun %+v and %v, want one without an ID: %t", state.Rerun, err, withoutID)
+	}
 	return l
 }
 
@@ -267,11 +272,8 @@ func TestPrintedCommandResumesBackfill(t *testing.T) {
 }
 
 func testPrintedCommandResumesBackfill(t *testing.T) {
-	for _, old := range []bool{false, true} {
-		l := failedBackfill(t, old)
-		if warned := strings.Contains(l.err, "older solotick"); warned != old {
-			t.Errorf("old function %t: %s", old, l.err)
-		}
+	for _, withoutID := range []bool{false, true} {
+		l := failedBackfill(t, withoutID)
 		l.want(exitOK, l.printedCommand())
 		l.wantIntervals("2-3", "3-4", "4-5")
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// An older function stores no rerun ID, so a real restart deletes the rerun's cursor.
-func TestDryRunKeepsCursorOfOldFunction(t *testing.T) {
+// A real restart deletes the cursor of a rerun without an ID.
+func TestDryRunKeepsCursorOfRerunWithoutID(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		t.Helper()
 		l := failedBackfill(t, true)

@@ -83,7 +83,7 @@ func testScanReportsOldLayers(t *testing.T) {
 	w.account.Layer = layer + "11"
 	w.want(exitOK, "scan --json", "redeploy it with "+layer+"11")
 	w.account.Adopted("report", `SOLOTICK_SPEC={"finishWithin": "1h"}`)["Layers"] = []accounttest.Object{{"Arn": layer + "9"}}
-	w.want(exitFailed, "scan --json", "does not support finishWithin")
+	w.want(exitFailed, "scan --json", "old solotick layer")
 	w.account.Adopted("report")["Layers"] = []accounttest.Object{{"Arn": layer + "9"}}
 
 	w.account.Deny = "GetParameter"

@@ -23,44 +23,20 @@ func TestScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 }
 
 func testScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
-	const layer = "arn:aws:lambda:us-east-1:000000000000:layer:solotick:"
 	w := newNightlyReport(t)
-	deploy := func(settings, version string, timeout int) {
-		f := w.account.Adopted("report", "SOLOTICK_SPEC="+settings)
-		f["Timeout"], f["Layers"] = timeout, []accounttest.Object{{"Arn": layer + version}}
+	deploy := func(settings string, timeout int) {
+		w.account.Adopted("report", "SOLOTICK_SPEC="+settings)["Timeout"] = timeout
 	}
-	w.account.Layer = layer + "9"
 	w.account.Function(installation.Observer, continuingObserver)
-	deploy(`{}`, "9", 1800)
+	deploy(`{}`, 1800)
 	w.wantCleanScan()
-	deploy(`{"workTime": "20m"}`, "9", 1800)
-	w.want(exitOK, "scan --json", `"state": "job"`, "old layer fails every tick", "old observer", "solotick --region us-east-1 install")
-
-	w.account.Layer = layer + "10"
-	w.account.Function(installation.Observer, continuingObserver, installation.AlertBusVariable+"=default")
-	w.want(exitOK, "scan --json", "old layer fails every tick: redeploy it with "+layer+"10")
-	deploy(`{"workTime": "20m"}`, "10", 1800)
+	deploy(`{"workTime": "20m"}`, 1800)
 	w.wantCleanScan()
 
-	deploy(`{"workTime": "20m"}`, "10", 900)
+	deploy(`{"workTime": "20m"}`, 900)
 	w.want(exitFailed, "scan --json", "need a timeout of 20m44s", "raise the function's timeout")
-	deploy(`{"workTime": "25h"}`, "9", 1800)
-	if w.want(exitFailed, "scan --json", "WorkTime is 25h0m0s", "24h0m0s"); strings.Contains(w.out, "15 minutes") {
-		t.Errorf("got %s, want no advice to upgrade", w.out)
-	}
-}
-
-func TestScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
-	inVirtualTime(t, testScanWarnsThatOldObserverRejectsLongGoSettings)
-}
-
-func testScanWarnsThatOldObserverRejectsLongGoSettings(t *testing.T) {
-	w := newNightlyReport(t)
-	w.account.Go("report", `{"workTime": "20m"}`)["Timeout"] = 1800
-	w.account.Function(installation.Observer, continuingObserver)
-	if w.want(exitOK, "scan --json", "old observer"); strings.Contains(w.out, "layer") {
-		t.Errorf("got %s, want no advice about a layer", w.out)
-	}
+	deploy(`{"workTime": "25h"}`, 1800)
+	w.want(exitFailed, "scan --json", "WorkTime is 25h0m0s", "24h0m0s")
 }
 
 func TestScanWarnsAboutSuccessDestination(t *testing.T) {

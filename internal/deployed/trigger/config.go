@@ -245,13 +245,6 @@ func (c Config) MinTimeout() time.Duration {
 	return timeout + initAllowance
 }
 
-// ExceedsOldLimit reports whether releases that limit the timeout to [lambdalimit.OldTimeout] reject the
-// settings. Those releases accept a longer timeout of the function itself.
-func (c Config) ExceedsOldLimit() bool {
-	setsLongTimeout := c.Named() && c.Settings.Timeout > lambdalimit.OldTimeout
-	return !fits(c.derive(lambdalimit.OldTimeout)) || setsLongTimeout
-}
-
 // Spec returns the settings of a lock for a function's configured timeout. It returns a
 // [TimeoutError] if the timeout is below [Config.MinTimeout].
 func (c Config) Spec(lock string, timeout time.Duration) (job.Spec, error) {

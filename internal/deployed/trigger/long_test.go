@@ -49,10 +49,6 @@ func TestContinuationHasUsualEventAndLock(t *testing.T) {
 		if err != nil || event.Tick != tick || string(received) != string(usual) || event.Trigger != c.Classify(usual).Trigger {
 			t.Fatalf("%s became %+v and %s, want %+v and %s: %v", marked, event, received, tick, usual, err)
 		}
-		// An old wrapper knows only the marker's prefix.
-		if old := c.Classify([]byte(strings.Replace(string(marked), "-continue?", "-unknown?", 1))); old.Trigger != event.Trigger || old.Guarantee != trigger.OncePerTick || old.Tick.Force {
-			t.Fatalf("an old wrapper classifies %s as %+v", marked, old)
-		}
 	}
 }
 

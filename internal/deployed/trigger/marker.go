@@ -25,11 +25,9 @@ import (
 //	partition  a continuation's partition
 //	tick       a continuation's tick, if the event's whole seconds cannot express it
 //
-// The marker is in the delivery ID because every wrapper leaves that field out of the lock
-// name. An older wrapper therefore takes the usual lock, and sees an unforced manual tick.
-//
-// A retry of skipped items has a separate marker, because a wrapper that knows only the marker of a
-// forced run would repeat every item.
+// The marker is in the delivery ID because the lock name leaves that field out. A retry of skipped
+// items has a separate marker. Lambda's queue and dead-letter queues store events, so markers must
+// not change.
 const (
 	forceMarker    = manualID + "-force?"
 	retryMarker    = manualID + "-skipped?"
@@ -113,34 +111,4 @@ func withoutField(event []byte, f field) []byte {
 	}
 	_, after, _ := bytes.Cut(event[f.end:], []byte(","))
 	return slices.Concat(event[:bytes.IndexByte(event, '{')+1], after)
-}
-
-// ForceInFields converts the result of [Config.Payload] for a wrapper that ignores the marker of a
-// forced run. Every wrapper reads the fields "force" and "since", but passes them to the handler.
-// The event has no rerun ID.
-func ForceInFields(marked []byte) []byte {
-	usual, tick, found := cutMarker(marked)
-	if !found || !tick.Force || itemloop.IsRetry(tick.Rerun) {
-		return marked
-	}
-	fields := `{"force":true,`
-	if _, own := lastField(usual, "since"); !own && !tick.Since.IsZero() {
-		fields += fmt.Sprintf(`"since":%q,`, tick.Since.Format(time.RFC3339Nano))
-	}
-	return bytes.Replace(usual, []byte("{"), []byte(fields), 1)
-}
-
-// ForceIgnored reports whether the response or error document of a forced run shows that the
-// wrapper did not understand the marker, and skipped the tick as completed. If the tick was not
-// completed, such a wrapper runs it as usual, and ForceIgnored returns false.
-func ForceIgnored(lock string, response []byte) bool {
-	var r struct {
-		Job, Outcome, ErrorMessage string
-		Forced                     bool
-	}
-	if json.Unmarshal(response, &r) != nil {
-		return false
-	}
-	skipped := r.Job == lock && !r.Forced && (r.Outcome == "duplicate" || r.Outcome == "superseded")
-	return skipped || strings.Contains(r.ErrorMessage, ": superseded: "+NotRun)
 }

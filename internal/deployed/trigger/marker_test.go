@@ -41,9 +41,8 @@ func TestForcedRunDeliversTheUsualEvent(t *testing.T) {
 		if err != nil || got.Tick != want || string(usual) != string(manual) {
 			t.Errorf("%s: got %+v and %s, %v; want the event %s", s.Input, got, usual, err, manual)
 		}
-		// Older wrappers classify the event with its marker.
-		if old, lock := c.classify(marked), c.Classify(manual).Trigger; got.Trigger != lock || old.Trigger != lock || !old.Tick.Time.Equal(dueTime()) {
-			t.Errorf("%s: locks %q and %q, want %q", s.Input, got.Trigger, old.Trigger, lock)
+		if lock := c.Classify(manual).Trigger; got.Trigger != lock {
+			t.Errorf("%s: lock %q, want %q", s.Input, got.Trigger, lock)
 		}
 	}
 }
@@ -53,22 +52,6 @@ func TestForceRejectsInputWhoseLockTheMarkerWouldChange(t *testing.T) {
 		s := Source{ARN: scheduleARN, Input: `{"tick": "<aws.scheduler.scheduled-time>", ` + own + `}`}
 		if event, err := (Config{}).Payload(s, events.Tick{Time: dueTime(), Force: true}); err == nil {
 			t.Errorf("%s: got %s", own, event)
-		}
-	}
-}
-
-func TestForceIgnored(t *testing.T) {
-	for response, want := range map[string]bool{
-		`{"job": "a", "outcome": "duplicate"}`:                                     true,
-		`{"job": "a", "outcome": "superseded"}`:                                    true,
-		`{"errorMessage": "singleton: job \"a\": t: superseded: ` + NotRun + `…"}`: true,
-		`{"job": "a", "outcome": "duplicate", "forced": true}`:                     false,
-		`{"errorMessage": "singleton: job \"a\": t: paused: ` + NotRun + `…"}`:     false,
-		`{"outcome": "duplicate"}`:                                                 false,
-		`"duplicate"`:                                                              false,
-	} {
-		if got := ForceIgnored("a", []byte(response)); got != want {
-			t.Errorf("%s: got %t", response, got)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
 
 // Payload returns an event that runs a tick under the same lock as the source's own events.
 // The event of a forced tick or a continuation has a marker, which the function removes; see
-// [Config.Receive]. Pass the response of a forced run to [ForceIgnored].
+// [Config.Receive].
 //
 // The zero Source stands for a function without a trigger, whose event has only a tick.
 func (c Config) Payload(s Source, tick events.Tick) ([]byte, error) {

@@ -53,22 +53,6 @@ func TestMoreThanOneDayIsRejected(t *testing.T) {
 	}
 }
 
-func TestExceedsOldLimit(t *testing.T) {
-	for settings, want := range map[string]bool{
-		`{}`:                              false,
-		`{"workTime": "14m18s"}`:          false,
-		`{"workTime": "14m19s"}`:          true,
-		`{"lease": "12m"}`:                true,
-		`{"reserve": "16m"}`:              true,
-		`{"timeout": "30m"}`:              false, // an adopted function ignores this setting
-		`{"name": "a", "timeout": "30m"}`: true,
-	} {
-		if config, err := load(settings, ""); err != nil || config.ExceedsOldLimit() != want {
-			t.Errorf("%s: got %t and %v, want %t", settings, config.ExceedsOldLimit(), err, want)
-		}
-	}
-}
-
 // A slow initialization shortens the retry's invocation, but not the lease of the run that crashed.
 func TestSlowInitLeavesTimeForTakeover(t *testing.T) {
 	const timeout, initTime = 30 * time.Second, 10 * time.Second

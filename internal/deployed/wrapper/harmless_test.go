@@ -69,17 +69,11 @@ func TestForcedRunGetsTheUsualEvent(t *testing.T) {
 		lock := loggedRun(f, mustEcho(t, f, usual).ID).Job
 		res := f.Invoke(payload(t, s, 0, events.Tick{Force: true, Since: since, Rerun: "r1"}))
 		var got handlerResponse
-		if json.Unmarshal(res.Payload, &got) != nil || got.Event != usual || trigger.ForceIgnored(lock, res.Payload) {
+		if json.Unmarshal(res.Payload, &got) != nil || got.Event != usual {
 			t.Fatalf("%s: response %s, want the event %s", kind, res.Payload, usual)
 		}
 		if run := loggedRun(f, got.ID); run.Job != lock || !run.Forced || !run.Since.Equal(since) {
 			t.Errorf("%s: run %+v", kind, run)
-		}
-		// An older wrapper responds to a forced run as this wrapper does to an unforced one.
-		for _, event := range []string{usual, payload(t, s, -1, events.Tick{})} {
-			if res := f.Invoke(event); !trigger.ForceIgnored(lock, res.Payload) {
-				t.Errorf("%s: not recognized: %s", kind, res.Payload)
-			}
 		}
 	}
 }
@@ -103,11 +97,11 @@ func TestRerunSpansInvocations(t *testing.T) {
 		f := adopted(t, time.Minute, "SOLOTICK_SPEC="+c.spec)
 		f.Invoke(c.usual)
 		f.Invoke(c.usual)
-		lock := f.MustSucceed(c.rerun, singleton.Continued).Job
+		f.MustSucceed(c.rerun, singleton.Continued)
 		if res := f.Invoke(c.rerun); loggedRun(f, res.RequestID).Outcome != singleton.Completed {
 			t.Errorf("second invocation: %s", res.Payload)
 		}
-		if res := f.Invoke(c.rerun); loggedRun(f, res.RequestID).Outcome != singleton.Duplicate || trigger.ForceIgnored(lock, res.Payload) {
+		if res := f.Invoke(c.rerun); loggedRun(f, res.RequestID).Outcome != singleton.Duplicate {
 			t.Errorf("repeated request: %s", res.Payload)
 		}
 	}

@@ -12,9 +12,8 @@ import (
 
 // observerState describes the installation's observer.
 type observerState struct {
-	defect       string // why it cannot continue jobs or find Go functions
-	longSettings bool   // it and the installation's layer accept settings that need more than 15 minutes
-	err          error  // the observer's configuration cannot be read
+	defect string // why it cannot continue jobs or find Go functions
+	err    error  // the observer's configuration cannot be read
 }
 
 func readObserver(ctx context.Context, cfg aws.Config) observerState {
@@ -28,8 +27,7 @@ func readObserver(ctx context.Context, cfg aws.Config) observerState {
 		return observerState{defect: "the installation is too old"}
 	}
 
-	// The release that added this variable also raised the limit.
-	return observerState{longSettings: variables[installation.AlertBusVariable] != ""}
+	return observerState{}
 }
 
 // ObserverProblems reports what keeps the installation's observer from continuing a function's

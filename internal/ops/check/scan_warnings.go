@@ -2,33 +2,11 @@ package check
 
 import (
 	"context"
-	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/solotick/solotick/internal/deployed/discovery"
 )
-
-// oldLimitProblems warns about settings that need more than 15 minutes, unless the function's layer
-// and the observer are known to accept them. The current argument is the installed layer version.
-func oldLimitProblems(f *discovery.Function, current string, observer func() observerState) []discovery.Problem {
-	invalid := slices.ContainsFunc(f.Problems(), func(p discovery.Problem) bool { return p.Code == "settings" && !p.Warning })
-	if f.Managed || invalid || !f.Config.ExceedsOldLimit() {
-		return nil
-	}
-	text := "its settings need more than 15 minutes, so "
-	switch installed := observer().longSettings; {
-	case !installed && f.Go:
-		text += "an old observer reports the job as failing: run `" + f.Command("install") + "`"
-	case !installed:
-		text += "an old layer fails every tick, and an old observer reports the job as failing: run `" + f.Command("install") + "`, then redeploy the function with the new layer"
-	case !f.Go && isOlderLayer(f.Layer, current):
-		text += "an old layer fails every tick: redeploy it with " + current
-	default:
-		return nil
-	}
-	return []discovery.Problem{{Code: "timeout", Warning: true, Text: text}}
-}
 
 // destinationProblems warns about an on-success destination. An invocation that does not complete
 // a tick can still succeed, so that Lambda does not retry it.

@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -18,10 +17,6 @@ import (
 func newRerunID(first time.Time) string {
 	return strconv.FormatInt(first.UnixMilli(), 36) + "-" + strings.ToLower(rand.Text()[:8])
 }
-
-const resendUnsupported = "the function or its layer is too old for --resend: deploy it again with this version of solotick"
-
-var errResendUnsupported = errors.New(resendUnsupported + "; nothing was run")
 
 // isResend reports whether a rerun with this ID gives its items new idempotency keys.
 func isResend(id string) bool { return strings.HasPrefix(id, itemloop.ResendPrefix) }

@@ -7,7 +7,7 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-func TestReleasedResumeTokenKeepsItsMeaning(t *testing.T) {
+func TestResumeTokenAllowsSeparatorsInID(t *testing.T) {
 	const text = "c2z0ngg0-my_id.a.c2z0ngg0"
 	want := resumeToken{id: "c2z0ngg0-my_id.a", done: time.UnixMilli(946840944384).UTC()}
 

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/installation"
@@ -35,9 +34,5 @@ func SendTestAlert(ctx context.Context, c *operator.Client, j catalog.Job) error
 	if err != nil || out.Failed == "" {
 		return err
 	}
-	message := cmp.Or(out.Report().Message, string(out.Payload))
-	if strings.HasPrefix(message, "observer: ") { // an earlier release takes the request for an invalid event
-		message = observer + " does not support test alerts: upgrade it with `" + c.AWS.Solotick("install") + "`, or deploy the stack again"
-	}
-	return fmt.Errorf("%w: %s", ErrTestAlert, message)
+	return fmt.Errorf("%w: %s", ErrTestAlert, cmp.Or(out.Report().Message, string(out.Payload)))
 }
