@@ -14,11 +14,6 @@ import (
 func TestInvokeTemplateInputs(t *testing.T) {
 	long := `'["` + strings.Repeat("x", 5000) + `", "<aws.scheduler.execution-id>"]'`
 	runTemplateCases(t, map[string]templateCase{
-		"tick event": {
-			template: samFunction(hourly(`Input: '{"shop": "north"}'`)), returns: `event["shop"] + event["tick"]`,
-			command: `invoke Job --tick-event | grep -o '"outcome":"completed"'`, stdout: `"outcome":"completed"`,
-		},
-		"both event flags": {command: "invoke Job --tick-event --keep-event", fails: true, stderr: []string{"--tick-event and --keep-event"}},
 		"long input": {
 			template: samFunction("") + schedulerResource("A", "rate(1 day)", "Arn: !GetAtt Job.Arn, Input: "+long),
 			returns:  "len(event[0])", stdout: "5000", stderr: []string{`4096.*"tick"`, "completed"},

@@ -9,17 +9,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// CheckAfter returns the result of [Graph.Check] for each job; see [NewGraph]. Released versions of
-// infra/cdk call it.
-func CheckAfter(specs []job.Spec, now time.Time, adopted ...string) []error {
-	g := NewGraph(specs, adopted...)
-	errs := make([]error, len(specs))
-	for i, s := range specs {
-		errs[i] = g.Check(s.Name, now)
-	}
-	return errs
-}
-
 // Check validates a job's After setting. It ignores the errors that [job.Spec.Validate] and [Parse]
 // report.
 func (g *Graph) Check(name string, now time.Time) error {

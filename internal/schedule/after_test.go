@@ -11,7 +11,16 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestCheckAfter(t *testing.T) {
+// checkAll returns the result of [Graph.Check] for each job.
+func checkAll(specs []job.Spec, now time.Time) (errs []error) {
+	g := NewGraph(specs)
+	for _, s := range specs {
+		errs = append(errs, g.Check(s.Name, now))
+	}
+	return errs
+}
+
+func TestGraphValidatesAfter(t *testing.T) {
 	const hourly, one, two = "cron(0 * * * ? *)", "cron(0 1 * * ? *)", "cron(0 2 * * ? *)"
 	spec := func(name, schedule, after string) job.Spec {
 		return job.Spec{Name: name, Schedule: schedule, After: after, FinishWithin: 2 * time.Hour}
@@ -42,7 +51,7 @@ func TestCheckAfter(t *testing.T) {
 		"empty name":          {[]job.Spec{spec("a", hourly, ""), spec("b", "", "a,")}, "distinct job names"},
 		"no FinishWithin":     {[]job.Spec{spec("a", hourly, ""), {Name: "b", After: "a"}}, "requires FinishWithin"},
 	} {
-		errs := CheckAfter(c.specs, time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC))
+		errs := checkAll(c.specs, time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC))
 		for _, s := range c.specs {
 			errs = append(errs, s.Validate())
 		}
@@ -61,7 +70,7 @@ func TestUnknownJobSuggestsOnlyUsableJobs(t *testing.T) {
 		{Name: "report", After: "import"},
 	}
 	for n, want := range map[int]string{3: "", 5: "import, report"} {
-		if _, got, _ := strings.Cut(CheckAfter(specs[:n], time.Now())[0].Error(), "such as "); got != want {
+		if _, got, _ := strings.Cut(checkAll(specs[:n], time.Now())[0].Error(), "such as "); got != want {
 			t.Errorf("%d jobs: suggested %q, want %q", n, got, want)
 		}
 	}
@@ -73,7 +82,7 @@ func TestUnknownJobSuggestsOnlyUsableJobs(t *testing.T) {
 }
 
 // A walk of every path would not finish: the last job has 4^39 of them.
-func TestCheckAfterAcceptsDensePipeline(t *testing.T) {
+func TestGraphAcceptsDensePipeline(t *testing.T) {
 	slow.SkipIfShort(t)
 	for name, schedule := range map[string]func(stage int) string{
 		"no schedules":  func(int) string { return "" },
@@ -89,7 +98,7 @@ func TestCheckAfterAcceptsDensePipeline(t *testing.T) {
 			}
 			after = strings.Join(names, ",")
 		}
-		if err := errors.Join(CheckAfter(specs, time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC))...); err != nil {
+		if err := errors.Join(checkAll(specs, time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC))...); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

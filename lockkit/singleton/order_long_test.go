@@ -86,7 +86,7 @@ func TestWaiterBehindOlderTickRenewsInFullList(t *testing.T) {
 		older := func(until time.Time) types.AttributeValue {
 			return plan.Waiter{Tick: w.due.UnixMilli(), Until: until.UnixMilli()}.Value()
 		}
-		list := &types.AttributeValueMemberL{Value: []types.AttributeValue{older(time.Now().Add(lambdalimit.OldTimeout))}}
+		list := &types.AttributeValueMemberL{Value: []types.AttributeValue{older(time.Now().Add(lambdalimit.Timeout))}}
 		for range 15 {
 			list.Value = append(list.Value, older(time.Now()))
 		}
@@ -99,7 +99,7 @@ func TestWaiterBehindOlderTickRenewsInFullList(t *testing.T) {
 				t.Errorf("%s, %v", res.Outcome, err)
 			}
 		})
-		for began := time.Now(); time.Since(began) < lambdalimit.OldTimeout-time.Minute; {
+		for began := time.Now(); time.Since(began) < lambdalimit.Timeout-time.Minute; {
 			if time.Sleep(50 * time.Second); w.waiting() != 2 {
 				t.Errorf("after %s, %d runs are listed, want 2", time.Since(began), w.waiting())
 				return

@@ -18,9 +18,9 @@ import (
 const (
 	// maxWaiters limits the number of waiting runs listed on the lock item, to keep the item small.
 	maxWaiters = 16
-	// Every release ignores an entry that expires more than lambdalimit.OldTimeout ahead. The minute allows
+	// A reader ignores an entry that expires more than lambdalimit.Timeout ahead. The minute allows
 	// for a reader's slow clock.
-	entryLifetime = lambdalimit.OldTimeout - time.Minute
+	entryLifetime = lambdalimit.Timeout - time.Minute
 	// entryRenewal is the age at which a run renews its entry. If the entry expired first, a newer
 	// tick could take the lock.
 	entryRenewal = 10 * time.Minute

@@ -1,8 +1,8 @@
-// Package lambdalimit holds the Lambda limit that all releases of solotick must agree on.
+// Package lambdalimit holds Lambda's limit on a function's timeout.
 package lambdalimit
 
 import "time"
 
-// OldTimeout is Lambda's former limit on a function's timeout. Earlier releases enforce it, and every
-// release applies it to the waiting ticks in a lock item, so it must not change.
-const OldTimeout = 15 * time.Minute
+// Timeout is the longest timeout of a standard function. Lambda Managed Instances allow a longer one.
+// It also limits the lifetime of a waiting tick that a lock item stores.
+const Timeout = 15 * time.Minute

@@ -4,7 +4,6 @@ package observer_test
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -57,9 +56,13 @@ func follower(name, after, cron string) job.Spec {
 // inPipeline deploys jobs with shared monitoring.
 func inPipeline(t *testing.T, specs []job.Spec, test func(p *pipeline)) {
 	t.Helper()
-	if err := errors.Join(schedule.CheckAfter(specs, night)...); err != nil {
-		t.Fatal(err)
+	graph := schedule.NewGraph(specs)
+	for _, spec := range specs {
+		if err := graph.Check(spec.Name, night); err != nil {
+			t.Fatal(err)
+		}
 	}
+
 	simulate(t, func(s *stack) {
 		p := &pipeline{stack: s, specs: specs, covered: map[string][]interval{}, gaps: map[string][]interval{}}
 		p.setWork(func(ctx context.Context, _ string) error { return sleep(ctx, time.Minute) })

@@ -225,7 +225,7 @@ type TimeoutError struct{ Timeout, Min time.Duration }
 
 // Error returns a message that includes the minimum timeout.
 func (e *TimeoutError) Error() string {
-	if e.Min > lambdalimit.OldTimeout { // Lambda may not allow it
+	if e.Min > lambdalimit.Timeout { // Lambda may not allow it
 		return fmt.Sprintf("the settings in %s need a timeout of %s, but it is %s: shorten the lease or the work time, or raise the function's timeout if Lambda allows it", describe.Spec, e.Min, e.Timeout)
 	}
 	return fmt.Sprintf("a timeout of %s is too short to take over and release the lock: set the function's timeout to at least %d seconds", e.Timeout, e.Min/time.Second)

@@ -86,13 +86,13 @@ func (in *input) applyTriggers(c command, o Options) []command {
 	j := in.schema.Jobs[c.spec.Name]
 	a := j.Adoption
 	keepsByFlag := c.fromFlag && o.KeepEvent
-	keepsByTemplate := !c.fromFlag && a != nil && !o.TickEvent
+	keepsByTemplate := !c.fromFlag && a != nil
 	if keeps := keepsByFlag || keepsByTemplate; !keeps {
 		if c.spec.Timeout != 0 { // only raise the timeout here; a lower --timeout is applied after validation
 			c.spec.Timeout = max(c.spec.Timeout, o.Timeout)
 		}
 		if a != nil {
-			c.mergeTrigger(a.Triggers, o.TickEvent)
+			c.mergeTrigger(a.Triggers)
 		}
 		return []command{c}
 	}
@@ -325,10 +325,9 @@ func tickChange(t schema.Trigger) string {
 
 func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// mergeTrigger copies the template's schedule to a job that uses --tick-event, or --command
-// without --keep-event. Such a job receives solotick's tick event, merged with the fields of the
-// schedule's input. The requested argument is true for --tick-event.
-func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
+// mergeTrigger copies the template's schedule to a job that uses --command without --keep-event.
+// Such a job receives solotick's tick event, merged with the fields of the schedule's input.
+func (c *command) mergeTrigger(triggers []schema.Trigger) {
 	if c.spec.Lease == 0 && c.spec.Validate() != nil { // the default lease may not fit the timeout
 		if derived, err := (trigger.Config{}).Spec(c.spec.Name, c.spec.Timeout); err == nil {
 			c.spec.Lease = derived.Lease
@@ -340,12 +339,8 @@ func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 	fields, isObject := t.Fields()
 	_, reserved := manifest.Job{Event: fields}.Input([]byte("{}"))
 
-	flag, remedy := "--command", "add --keep-event"
-	if requested {
-		flag, remedy = "--tick-event", "omit the flag"
-	}
 	note := func(effect string) {
-		c.notes = append(c.notes, fmt.Sprintf("%s: %s %s: %s to run the function unchanged", c.spec.Name, flag, effect, remedy))
+		c.notes = append(c.notes, fmt.Sprintf("%s: --command %s: add --keep-event to run the function unchanged", c.spec.Name, effect))
 	}
 
 	if len(triggers) > 1 || !isObject || reserved != nil {
@@ -354,9 +349,7 @@ func (c *command) mergeTrigger(triggers []schema.Trigger, requested bool) {
 		c.spec.Schedule = cmp.Or(c.spec.Schedule, t.Schedule)
 		c.spec.TimeZone = cmp.Or(c.spec.TimeZone, t.TimeZone)
 		c.event = fields
-		if !requested {
-			note("overwrites the input fields tick, attempt and execution_id, and wraps the response in a run result")
-		}
+		note("overwrites the input fields tick, attempt and execution_id, and wraps the response in a run result")
 	}
 
 	if t.Off != nil {

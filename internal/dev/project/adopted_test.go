@@ -131,25 +131,22 @@ func TestLoadFindsSoleTemplate(t *testing.T) {
 	}
 }
 
-func TestTickEventRunsTemplateFunctionAsNamedJob(t *testing.T) {
+func TestCommandRunsTemplateFunctionAsNamedJob(t *testing.T) {
 	const second = `{"n": 1}'}}, B: {Type: Schedule, Properties: {Schedule: rate(1 day), Input: '{"n": 2}`
-	for input, want := range map[string]struct {
-		event, schedule string
-		notes           int
-	}{
-		"":         {sampleEvent, "rate(1 hour)", 0},
-		`{"n": 1}`: {`{"n":1,"tick":"2025-01-01T02:00:00Z"}`, "rate(1 hour)", 0},
-		second:     {sampleEvent, "", 1},
+	for input, want := range map[string]struct{ event, schedule string }{
+		"":         {sampleEvent, "rate(1 hour)"},
+		`{"n": 1}`: {`{"n":1,"tick":"2025-01-01T02:00:00Z"}`, "rate(1 hour)"},
+		second:     {sampleEvent, ""},
 	} {
 		o := scheduledProject(t, input, "")
-		o.TickEvent = true
+		o.Commands = []string{"Job=python3 app.handler"}
 		p, err := load(t, o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		f := p.Functions[0]
 		got, err := f.Input([]byte(sampleEvent))
-		if err != nil || string(got) != want.event || f.Adopted() != nil || f.Spec.Name != "Job" || f.Spec.Schedule != want.schedule || len(p.Notes) != want.notes {
+		if err != nil || string(got) != want.event || f.Adopted() != nil || f.Spec.Name != "Job" || f.Spec.Schedule != want.schedule || len(p.Notes) != 1 {
 			t.Errorf("input %s: got %s, %v, %+v, notes %q", input, got, err, f.Spec, p.Notes)
 		}
 	}

@@ -74,7 +74,7 @@ func Clients(cfg aws.Config, db *dynamodb.Client) Services {
 	paced := lambdaConfig(cfg)
 	functions := lambda.NewFromConfig(paced, func(o *lambda.Options) {
 		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			o.HTTPClient = client.WithTimeout(lambdalimit.OldTimeout + time.Minute) // Invoke responds only after the run ends
+			o.HTTPClient = client.WithTimeout(lambdalimit.Timeout + time.Minute) // Invoke responds only after the run ends
 		}
 	})
 

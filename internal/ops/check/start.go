@@ -18,7 +18,7 @@ const propagation = 2 * time.Minute
 // deployment that preceded the checks has had time to propagate.
 func (s *Stack) call(ctx context.Context, j *InspectedJob, input []byte) (invocation.Response, error) {
 	for {
-		attempt, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, lambdalimit.OldTimeout)+time.Minute)
+		attempt, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, lambdalimit.Timeout)+time.Minute)
 		out, err := invocation.Call(attempt, s.AWS.Lambda, j.Function, input)
 		cancel()
 

@@ -80,9 +80,6 @@ var banned = []struct {
 
 // bannedIn returns the reason that a file may not import a path, or "" if it may.
 func bannedIn(file, path string) string {
-	if under(file, "infra/cdk") && !strings.HasSuffix(file, "_test.go") && (pkg{ImportPath: path}).matches("./internal/... "+without(frozen)) {
-		return "a release of the constructs freezes each internal path that they import: add the path to frozen and to docs/architecture.md"
-	}
 	for _, b := range banned {
 		if (b.in == "" || under(file, b.in)) && (b.except == "" || !under(file, b.except)) && b.imports(path) {
 			return b.why
@@ -90,9 +87,6 @@ func bannedIn(file, path string) string {
 	}
 	return ""
 }
-
-// without negates a list of patterns.
-func without(patterns string) string { return "-" + strings.Join(strings.Fields(patterns), " -") }
 
 func TestNoFileHasABannedImport(t *testing.T) {
 	eachFile(t, func(name string, file *ast.File, _ *token.FileSet) {
@@ -109,7 +103,7 @@ func TestNoFileHasABannedImport(t *testing.T) {
 	for file, path := range map[string]string{
 		"infra/main.go": "log", "cmd/solotick/a_test.go": "math/rand", "events/a.go": "github.com/pkg/errors",
 		"integration/a_test.go": "github.com/aws/aws-cdk-go/awscdk/v2", "infra/cdk/a_test.go": ours("functions/orders"),
-		"infra/cdk/a.go": ours("internal/deployed/alert"), "lockkit/singleton/a_test.go": ours("functions"), "lockkit/fence/a_test.go": ours("internal/dev/lambda"), "lockkit/a_test.go": ours("events"),
+		"lockkit/singleton/a_test.go": ours("functions"), "lockkit/fence/a_test.go": ours("internal/dev/lambda"), "lockkit/a_test.go": ours("events"),
 	} {
 		if bannedIn(file, path) == "" {
 			t.Errorf("no rule keeps %s from importing %s", file, path)

@@ -90,18 +90,6 @@ const (
 // and depends on the kind of function. Lambda enforces that limit at deployment.
 const LongestTimeout = 24 * time.Hour
 
-// MaxTimeout is Lambda's former limit on a function's timeout, which earlier releases enforce.
-//
-// Deprecated: A Timeout can be longer than this. The maximum is [LongestTimeout].
-const MaxTimeout = 15 * time.Minute
-
-// ConflictProofLease is the shortest Lease that causes no warning at deployment.
-//
-// Deprecated: Use a Lease of at least ten seconds if the job writes in transactions. A stalled
-// transaction can block renewals for about five seconds, and this lease survives only a stall
-// that starts soon after a renewal.
-const ConflictProofLease = 7 * time.Second
-
 // LongestAlarm is the longest ExpectedInterval that a metric alarm can monitor, because
 // CloudWatch evaluates at most seven days. To monitor a longer interval, read the last
 // completed tick from the lock item.

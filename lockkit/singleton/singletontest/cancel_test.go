@@ -72,7 +72,7 @@ func TestThawedProcessCancelsRequestToHungServer(t *testing.T) {
 			postWithTimeout(stalledProcess(w), timeout, func(_ http.ResponseWriter, r *http.Request) {
 				<-r.Context().Done()
 			})
-			if late := time.Since(began) - max(timeout, stallTime); late > lambdalimit.OldTimeout {
+			if late := time.Since(began) - max(timeout, stallTime); late > lambdalimit.Timeout {
 				w.T.Errorf("timeout %s: the request ended %s late", timeout, late)
 			}
 		})

@@ -47,7 +47,7 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	invoke := func(tick events.Tick, delay time.Duration) Ended {
 		time.Sleep(delay)
 		ended := w.Process().Start(spec, program, tick)
-		timeout := time.NewTimer(cmp.Or(spec.Timeout, lambdalimit.OldTimeout))
+		timeout := time.NewTimer(cmp.Or(spec.Timeout, lambdalimit.Timeout))
 		defer timeout.Stop()
 		select {
 		case e := <-ended:

@@ -181,7 +181,7 @@ func (p *Process) Start(spec job.Spec, program Program, tick events.Tick) <-chan
 		}
 		timeout := spec.Timeout
 		if timeout == 0 {
-			timeout = lambdalimit.OldTimeout
+			timeout = lambdalimit.Timeout
 		}
 		ctx, cancel := context.WithTimeout(p.w.T.Context(), timeout)
 		defer cancel()

@@ -42,7 +42,7 @@ const (
 	// dynamoGrace is short, because the database needs no virtual time unless a fault delays it.
 	dynamoGrace = time.Millisecond
 	// httpGrace is long, so that a slow server still applies the late write of a stalled run.
-	httpGrace = lambdalimit.OldTimeout
+	httpGrace = lambdalimit.Timeout
 )
 
 // errBroken simulates a lost connection.

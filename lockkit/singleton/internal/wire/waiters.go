@@ -26,7 +26,7 @@ func Waiters(item lockkit.Item, now time.Time) (live []Waiter) {
 	done, _ := DoneTick(item) // the acquire reports an invalid tick
 	for _, entry := range WaiterEntries(item) {
 		w := ReadWaiter(entry)
-		if left := time.UnixMilli(w.Until).Sub(now); w.Tick > done.UnixMilli() && left > 0 && left <= lambdalimit.OldTimeout {
+		if left := time.UnixMilli(w.Until).Sub(now); w.Tick > done.UnixMilli() && left > 0 && left <= lambdalimit.Timeout {
 			live = append(live, w)
 		}
 	}
