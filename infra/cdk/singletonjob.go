@@ -106,7 +106,7 @@ type SingletonJob struct {
 	// holds ticks that failed on every attempt.
 	Undelivered, Failed awssqs.Queue
 	Logs                awslogs.ILogGroup // nil for a Function without FunctionLogs
-	overdue             overdue.Job       // what the observer needs to detect missed ticks
+	overdue             overdue.JobEntry  // what the observer needs to detect missed ticks
 	window              time.Duration     // the schedule's flexible window
 	wrapper             *Wrapper          // nil for a Go function
 	continuations       *continuations    // nil without FinishWithin

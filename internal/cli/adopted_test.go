@@ -34,8 +34,6 @@ type nightlyReport struct {
 func newNightlyReport(t *testing.T) *nightlyReport {
 	t.Helper()
 	s := simulation.New(t, simulation.Options{Manual: true})
-	delete(s.Env, installation.TagVariable)
-	s.RestartObserver()
 	delete(s.Account.Functions, installation.Observer) // a test deploys the release that scan must find
 	s.Account.Adopted("report", trigger.InputsVariable+"="+constantInputs)
 	s.Account.Rule("nightly", simulation.Nightly, "report", "")

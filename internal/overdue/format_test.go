@@ -11,7 +11,7 @@ func TestStoredFormatOfJobEntry(t *testing.T) {
 	stored.JSON[Input](t, `{
 		"overdue": [{
 			"job": "lock", "schedule": "rate(1 hour)", "time_zone": "UTC", "takes_s": 1, "disabled": true, "label": "report", "tickless": true,
-			"timeout_s": 2, "retries": 3, "max_age_s": 4, "finish_within_s": 5, "lease_s": 6, "window_s": 7,
+			"max_age_s": 4, "finish_within_s": 5, "lease_s": 6, "window_s": 7,
 			"after": "export", "due": "rate(1 day)", "catch_up_s": 8, "invalid_after": "problem", "alert_after_s": 9
 		}],
 		"schedules": {"lock": "name"}, "time": "2030-01-01T00:00:00Z"

@@ -6,7 +6,7 @@ import "time"
 const WorkEvery = time.Minute
 
 // Input is the event that the observer's schedule sends. Fields may be added but never changed,
-// because a stack can run an observer of another version.
+// because a deployment updates the schedule and the observer's code at different times.
 type Input struct {
 	Jobs []JobEntry `json:"overdue"`
 	// Schedules maps a job's name to the name of its schedule, if the observer may read that

@@ -95,38 +95,28 @@ func (w Watch) Missed(now time.Time) time.Time {
 // Every is the observer's polling interval.
 const Every = 10 * time.Minute
 
-// Job is the name that released versions of infra/cdk use for [JobEntry].
-type Job = JobEntry
-
 // JobEntry describes one job for the observer, the Lambda function that monitors jobs. The
 // observer's scheduled event contains a list of them.
 type JobEntry struct {
 	Name     string  `json:"job"`
 	Schedule string  `json:"schedule"`
 	TimeZone string  `json:"time_zone,omitempty"`
-	Takes    float64 `json:"takes_s,omitempty"`  // the [RetryWindow]; released versions of infra/cdk use this name
+	Takes    float64 `json:"takes_s,omitempty"`  // the [RetryWindow]
 	Disabled bool    `json:"disabled,omitempty"` // the schedule is disabled
 
 	// These fields are set for a job that the observer discovered.
 	Label    string `json:"label,omitempty"`    // the name that commands accept
 	Tickless bool   `json:"tickless,omitempty"` // runs have no tick, so the observer monitors their start times
 
-	// The standalone CloudFormation template cannot compute Takes, so it sets these fields
-	// instead. [JobEntry.RetryWindow] uses them.
-	Timeout float64 `json:"timeout_s,omitempty"`
-	Retries int     `json:"retries,omitempty"`
-	MaxAge  float64 `json:"max_age_s,omitempty"`
-
-	// These fields and MaxAge are set for a job with FinishWithin, whose unfinished ticks the
-	// observer resumes.
+	// These fields are set for a job with FinishWithin, whose unfinished ticks the observer resumes.
+	MaxAge       float64 `json:"max_age_s,omitempty"`
 	FinishWithin float64 `json:"finish_within_s,omitempty"`
 	Lease        float64 `json:"lease_s,omitempty"`
 
 	Window float64 `json:"window_s,omitempty"` // the schedule's flexible window
 
 	// These fields are set for a job with After. Due holds its schedule, if it has one. Schedule is
-	// then not a valid expression, so that an older observer fails instead of starting the job's
-	// ticks without waiting.
+	// then "after(NAMES)", which is part of the stored fingerprint.
 	After   string  `json:"after,omitempty"`
 	Due     string  `json:"due,omitempty"`
 	CatchUp float64 `json:"catch_up_s,omitempty"`
@@ -165,12 +155,7 @@ func (j JobEntry) Spec() job.Spec {
 }
 
 // RetryWindow returns the job's [RetryWindow].
-func (j JobEntry) RetryWindow() time.Duration {
-	if j.Takes == 0 && j.Timeout > 0 {
-		return RetryWindow(job.Spec{Timeout: seconds(j.Timeout), Retries: j.Retries, MaxAge: seconds(j.MaxAge)}, 0)
-	}
-	return seconds(j.Takes)
-}
+func (j JobEntry) RetryWindow() time.Duration { return seconds(j.Takes) }
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
@@ -199,9 +184,8 @@ func (j JobEntry) Fingerprint() string {
 	return j.Schedule + j.Due + " " + j.TimeZone
 }
 
-// ParseFingerprint returns the schedule of a stored [JobEntry.Fingerprint]. Released observers store nothing
-// else about a schedule, so the format cannot change. The result is never due if the schedule is
-// disabled or invalid.
+// ParseFingerprint returns the schedule of a stored [JobEntry.Fingerprint]. Nothing else is stored
+// about a schedule, so do not change the format. The result is never due if the schedule is disabled or invalid.
 func ParseFingerprint(fingerprint string) schedule.Schedule {
 	end := strings.LastIndexByte(fingerprint, ')') + 1 // the end of the expression
 	s, _ := schedule.Parse(fingerprint[:end], strings.TrimSpace(fingerprint[end:]))

@@ -102,15 +102,6 @@ func TestRetryWindow(t *testing.T) {
 		if got := overdue.RetryWindow(c.spec, c.window); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
-		if c.window > 0 || c.spec.Timeout == 0 {
-			continue
-		}
-		// The standalone CloudFormation template passes the timeout, retries and maximum age
-		// instead of Takes. They must give the same result.
-		parts := overdue.JobEntry{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
-		if got, err := parts.Watch(); err != nil || got.Grace != c.want {
-			t.Errorf("%s, from raw settings: %s (%v), want %s", name, got.Grace, err, c.want)
-		}
 	}
 }
 

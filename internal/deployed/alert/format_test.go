@@ -31,7 +31,6 @@ func TestStoredFormatOfRecord(t *testing.T) {
 	stored.Values(t, map[string]State{
 		"": Healthy, "failing": Failing, "overdue": Overdue, "disabled": Disabled, "bypassed": Bypassed, "disappeared": Disappeared,
 	})
-	stored.Values(t, map[string]string{"a new problem after ": relapsePrefix})
 
 	written := stored.NewTable(t)
 	if err := storeOf(written).Save(t.Context(), want); err != nil {

@@ -1,7 +1,6 @@
 package alert
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -56,23 +55,6 @@ func TestAlertsPresentEveryKindOfEntry(t *testing.T) {
 			if !r.NeedsAlert(before) || !strings.Contains(body, want) {
 				t.Errorf("the alerts of %s do not present the kind %q with %q:\n%s", observer, e.Entry.Kind, want, body)
 			}
-		}
-	}
-}
-
-func TestPerJobAlarmsCoverEveryKindOfEntry(t *testing.T) {
-	// A run's own log line or event raises an alarm for these kinds.
-	byRun := []health.Kind{health.KindUnfinished, health.KindGap, health.KindSkippedItems, health.KindFailedRerun}
-	for _, e := range unfinished.Examples(t) {
-		if e.Job.Adopted() || slices.Contains(byRun, e.Entry.Kind) {
-			continue
-		}
-		raised := false
-		for now := unfinished.Tick; now.Before(unfinished.Tick.Add(24 * time.Hour)); now = now.Add(10 * time.Minute) {
-			raised = raised || slices.Contains(observe(e, asInStack(t, e.Job), now).RecentNotices(now), e.Entry.Text())
-		}
-		if !raised {
-			t.Errorf("the per-job alarms do not report the kind %q", e.Entry.Kind)
 		}
 	}
 }

@@ -1,8 +1,6 @@
 package observer_test
 
 import (
-	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -10,9 +8,6 @@ import (
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestRepeatedFailureAndRecoveryShareEventKey(t *testing.T) {
@@ -67,27 +62,4 @@ func TestLongJobThatFailsAfterResumeAlertsAgain(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A stack with per-job alarms, such as the standalone template's, counts the line "job overdue".
-func TestGapRaisesJobAlarmOnce(t *testing.T) {
-	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		spec := job.Spec{Name: "report", Schedule: hourlyCron, Timeout: minute, CatchUp: 90 * minute}
-		s.DeployJob(manifest.Job{Spec: spec})
-		s.pollLog()
-		for _, step := range []struct {
-			after  time.Duration
-			result error
-			lines  int
-		}{{hour, nil, 0}, {4 * hour, errExport, 0}, {0, nil, 1}, {hour, nil, 0}} {
-			time.Sleep(step.after)
-			_, _ = singleton.Do(s.Context(), s.Locks, spec, events.Tick{Time: time.Now()}, func(context.Context, *singleton.Run) error { return step.result }, singleton.WithPublisher(s))
-			s.TakeObserverLog()
-			s.Must(s.DeliverHeld())
-			if got := strings.Count(s.ObserverLog(), `msg="job overdue"`); got != step.lines {
-				s.Errorf("%+v: got the log %s", step, s.ObserverLog())
-			}
-		}
-	})
 }

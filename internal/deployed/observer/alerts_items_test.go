@@ -208,45 +208,6 @@ func TestFailingAlertNamesItemThatCrashes(t *testing.T) {
 	})
 }
 
-func TestSkippedItemsRaisePerJobAlarm(t *testing.T) {
-	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		skipped := []events.SkippedItem{{Key: "a", Reason: "invalid"}}
-		for _, r := range []events.RunEnded{{Outcome: "completed"}, {Outcome: "continued", Skipped: skipped}, {Outcome: "completed", Skipped: skipped}} {
-			r.Header = events.Header{Job: jobName, At: time.Now()}
-			s.Must(s.Observer.OnEvent(s.Context(), events.Envelope{ID: r.Outcome, Detail: r}))
-		}
-		if log := s.ObserverLog(); strings.Count(log, `msg="job failing" job=report`) != 1 || !strings.Contains(log, "Key:a") {
-			s.Error(log)
-		}
-	})
-}
-
-func TestKnownKeyRaisesPerJobAlarmOncePerDay(t *testing.T) {
-	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		midnight := time.Now().Truncate(day).Add(day)
-		for i, tick := range []struct {
-			after time.Duration
-			key   string
-			lines int
-		}{{0, "a", 1}, {time.Hour, "a", 1}, {2 * time.Hour, "b", 2}, {day, "a", 3}} {
-			time.Sleep(time.Until(midnight.Add(tick.after)))
-			res, err := singleton.Do(s.Context(), s.Locks, job.Spec{Name: jobName}, singletontest.At(time.Now()), func(ctx context.Context, run *singleton.Run) error {
-				return singleton.Items(ctx, run, singleton.Loop[string]{
-					List: func(context.Context, string) ([]string, bool, error) { return []string{tick.key}, false, nil },
-					Key:  strings.ToLower, Handle: func(context.Context, string, string) error { return singleton.Skip(errors.New("invalid")) },
-				})
-			})
-			ended := events.RunEnded{Header: events.Header{Job: jobName, At: time.Now()}, Outcome: string(res.Outcome), Skipped: res.Skipped}
-			s.Must(errors.Join(err, s.Observer.OnEvent(s.Context(), events.Envelope{ID: fmt.Sprint(i), Detail: ended})))
-			if lines := strings.Count(s.ObserverLog(), `msg="job failing"`); lines != tick.lines {
-				s.Errorf("%d lines after tick %d, want %d", lines, i, tick.lines)
-			}
-		}
-	})
-}
-
 func TestDisabledScheduleDoesNotHideProblemsOfStartedTick(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()

@@ -16,7 +16,6 @@ import (
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 var errConnection = errors.New("connection refused")
@@ -215,27 +214,4 @@ func TestDataThatCatchUpDropsCausesOneAlert(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestNoticesRaisePerJobAlarmBriefly(t *testing.T) {
-	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		spec := job.Spec{Name: jobName, Schedule: "cron(0 0 1 6 ? *)"}
-		s.DeployJob(manifest.Job{Spec: spec})
-		time.Sleep(time.Hour)
-		var pages pageLog
-		for _, work := range []singleton.Work{
-			func(ctx context.Context, run *singleton.Run) error {
-				return pages.loop(ctx, run, func(page int) error { return map[int]error{2: errConnection}[page] })
-			},
-			func(context.Context, *singleton.Run) error { return nil },
-		} {
-			_, _ = singleton.Do(s.Context(), s.Locks, spec, events.Tick{Time: time.Now().Truncate(time.Hour)}, work) // the first run fails
-		}
-		for i, want := range []bool{true, false} {
-			if s.poll(time.Duration(i+1) * overdue.Every); strings.Contains(s.ObserverLog(), `msg="job overdue"`) != want {
-				s.Errorf("check %d: %s", i, s.ObserverLog())
-			}
-		}
-	})
 }

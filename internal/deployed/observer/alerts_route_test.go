@@ -15,7 +15,6 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -33,7 +32,6 @@ type routed struct {
 func inRouted(t *testing.T, test func(*routed), specs ...job.Spec) {
 	t.Helper()
 	start := func(s *stepped) {
-		s.Env[installation.AlertBusVariable] = "solotick"
 		s.Env[installation.TopicVariable] = "arn:aws:sns:us-east-1:999999999999:shared"
 		s.RestartObserver()
 		s.OtherObserver = func(ctx context.Context, event []byte) error {
@@ -43,7 +41,7 @@ func inRouted(t *testing.T, test func(*routed), specs ...job.Spec) {
 		test(&routed{stepped: s})
 	}
 	if len(specs) > 0 {
-		inSharedStack(t, start, specs...)
+		inSteppedStack(t, start, specs...)
 	} else {
 		inAccount(t, start)
 	}
@@ -65,9 +63,7 @@ func (r *routed) tag(name, team string) {
 
 func (r *routed) handle(input string) error { return r.OtherObserver(r.Context(), []byte(input)) }
 
-func (r *routed) incidents() alert.Incidents {
-	return r.Observer.Alerts.(observer.Messages).Incidents()
-}
+func (r *routed) incidents() alert.Incidents { return r.Observer.Alerts.Incidents() }
 
 // check runs the next full check, and checks the new events.
 func (r *routed) check(want ...string) {
@@ -233,7 +229,7 @@ func TestBypassedLockIsIncidentUntilFixedOrRemoved(t *testing.T) {
 func TestUpgradeOpensIncidentsOfFailingJobs(t *testing.T) {
 	t.Parallel()
 	inRouted(t, func(r *routed) {
-		delete(r.Env, installation.AlertBusVariable) // as in an earlier template, whose role lacks the permissions
+		delete(r.Env, installation.AlertBusVariable) // stores an alert record without an incident
 		r.RestartObserver()
 		r.fail(r.add("report", "payments"))
 		r.check()

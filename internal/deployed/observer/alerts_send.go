@@ -27,7 +27,7 @@ const (
 )
 
 // outbox holds the records that a report has yet to publish or store. It exists only in memory: a job's stored record
-// changes after its message is sent, so the next check finds any unsent change again, even in an earlier release.
+// changes after its message is sent, so the next check finds any unsent change again.
 type outbox struct {
 	known              map[string]alert.Record // the stored records that the report was based on
 	publish, storeOnly []alert.Record
@@ -47,7 +47,7 @@ func (b *outbox) urgent() bool {
 // finish sends the rest of a check's messages, in as many turns as they need. It continues after a failed message,
 // which could otherwise block the same messages in every check. Near the end of the invocation, it leaves the rest
 // to the next check, which is not an error.
-func (m Messages) finish(ctx context.Context, o *Observer, c *check) error {
+func (m *Messages) finish(ctx context.Context, o *Observer, c *check) error {
 	// The reserve shrinks because every check can be short of time, such as in a VPC without some endpoints.
 	deadline, hasDeadline := ctx.Deadline()
 	reserve := min(max(time.Until(deadline)/2, minReserve), maxReserve)
@@ -80,7 +80,7 @@ func (m Messages) finish(ctx context.Context, o *Observer, c *check) error {
 // takeTurn sends an outbox's first messages and stores its other records, unless the writer's turn is taken. It
 // starts a message that can wait only within the budget. It removes each record that it has handled, even if a
 // request for that record has failed.
-func (m Messages) takeTurn(ctx context.Context, o *Observer, box *outbox, budget time.Duration) (gotTurn bool, _ error) {
+func (m *Messages) takeTurn(ctx context.Context, o *Observer, box *outbox, budget time.Duration) (gotTurn bool, _ error) {
 	err := m.Exclusively(ctx, func(ctx context.Context) (sent bool, _ error) {
 		gotTurn = true
 		current, err := m.Load(ctx)
@@ -116,7 +116,7 @@ func (m Messages) takeTurn(ctx context.Context, o *Observer, box *outbox, budget
 // publish sends one SNS message for a batch of jobs. It then saves their states, so that the next
 // poll does not repeat the alert. If the message fails, it saves nothing, so the next poll retries.
 // It never saves the states of the locks in repeat.
-func (m Messages) publish(ctx context.Context, o *Observer, batch []alert.Record, repeat []string) error {
+func (m *Messages) publish(ctx context.Context, o *Observer, batch []alert.Record, repeat []string) error {
 	sendCtx, cancel := context.WithTimeout(ctx, requestTimeout) // leaves time for the turn's other messages
 	defer cancel()
 	if err := m.Publisher.Publish(sendCtx, batch); err != nil {

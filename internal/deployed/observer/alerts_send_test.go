@@ -14,7 +14,6 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -351,8 +350,8 @@ func TestRejectedMessagesDoNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	afterMaintenance(t, 12, func(m *maintenance) {
 		rejected := errors.New("rejected")
-		working := m.Observer.Alerts.(observer.Messages)
-		failing := working
+		working := m.Observer.Alerts
+		failing := *working
 		failing.Publisher = publisherFunc(func(ctx context.Context, batch []alert.Record) error {
 			if batch[0].Name() < m.jobs[alert.MessagesPerTurn].Name { // the whole first turn
 				return rejected
@@ -360,7 +359,7 @@ func TestRejectedMessagesDoNotBlockOthers(t *testing.T) {
 			return working.Publisher.Publish(ctx, batch)
 		})
 
-		m.Observer.Alerts = failing
+		m.Observer.Alerts = &failing
 		if err := m.Check(); !errors.Is(err, rejected) {
 			m.Errorf("got the error %v, want %v", err, rejected)
 		}

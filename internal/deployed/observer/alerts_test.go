@@ -76,7 +76,7 @@ func TestFailedListingKeepsMonitoring(t *testing.T) {
 
 func TestStackAlertSurvivesFailedPublish(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.OmitSchedules = true
 		s.poll(0)
 		s.Account.Deny = "Publish"
@@ -127,7 +127,7 @@ func TestOutageOfLargeAccountSendsSummary(t *testing.T) {
 
 func TestIncompleteCheckStillReportsFailure(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.Observer.History, _ = history.New(s.DB.Client(), history.Config{Table: "missing", PartitionKey: "pk", SortKey: "sk"})
 		s.fail(weekly)
 		if err := s.Check(); err == nil || len(s.Messages()) != 1 {
@@ -152,7 +152,7 @@ func TestFirstTriggerIsNotADisappearance(t *testing.T) {
 func TestConcurrentPollsSendOneAlert(t *testing.T) {
 	t.Parallel()
 	for _, offset := range []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond} {
-		inSharedStack(t, func(s *stepped) {
+		inSteppedStack(t, func(s *stepped) {
 			s.fail(weekly)
 			s.Account.Latency = time.Second
 			var polls sync.WaitGroup
@@ -173,7 +173,7 @@ func TestConcurrentPollsSendOneAlert(t *testing.T) {
 
 func TestStalePollDoesNotRepeatAlert(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.fail(weekly)
 		report, err := s.Observer.StartCheck(s.Context(), overdue.NewJob(weekly, 0, false))
 		s.Must(err)
@@ -185,7 +185,7 @@ func TestStalePollDoesNotRepeatAlert(t *testing.T) {
 
 func TestLongestJobNameAlertsOnce(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		spec := weekly
 		spec.Name = strings.Repeat("n", 2043)
 		s.DeployJob(manifest.Job{Spec: spec, Function: "report"})

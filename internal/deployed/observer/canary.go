@@ -99,12 +99,12 @@ func canaryScope(id string) string { return installation.CanaryName(id, "observe
 func (o *Observer) forCanary(installed *installationJobs, id, queue string) *Observer {
 	app := *installed.app
 	app.Logger = slog.New(canaryLog{o.Logger.Handler()})
-	jobs := newInstallationJobs(newStackJobs(&app, "", ""), &app, installed.items, canaryScope(id), installed.continues)
+	jobs := newInstallationJobs(newStackJobs(&app, "", ""), &app, installed.items, canaryScope(id))
 	jobs.canary = id
 	config := o.Config
 	config.Jobs = jobs
 	config.Logger = app.Logger
-	config.Alerts = Messages{
+	config.Alerts = &Messages{
 		Store:     alert.Store{Table: installed.items, Scope: canaryScope(id)},
 		Publisher: canaryQueue{client: sqs.NewFromConfig(app.AWS), url: queue},
 	}
@@ -115,7 +115,7 @@ func (o *Observer) forCanary(installed *installationJobs, id, queue string) *Obs
 // jobs have these locks. The observer stops invoking the jobs after the items of the first key are
 // deleted.
 func CanaryKeys(id string, locks []string) []string {
-	jobs := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id), true) // only its keys are used
+	jobs := newInstallationJobs(nil, nil, ownitems.Table{}, canaryScope(id)) // only its keys are used
 	alerts := alert.Store{Scope: canaryScope(id)}
 	keys := append([]string{jobs.key, jobs.positionKey}, alerts.Keys()...)
 	for _, lock := range locks {

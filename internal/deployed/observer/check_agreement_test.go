@@ -274,7 +274,7 @@ func TestStatusWhyAndObserverAgree(t *testing.T) {
 		}, alert.Overdue, "idle", why.OutOfTime, "did not complete this tick"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inSharedStack(t, func(steps *stepped) {
+			inSteppedStack(t, func(steps *stepped) {
 				s := newSharedState(steps, c.spec)
 				c.given(s)
 				status, diagnosis, text := s.inspect()

@@ -65,8 +65,8 @@ func (o *Observer) reportFailures(ctx context.Context, c *check, failures []stri
 	if len(followUp.polled) == 0 {
 		return nil
 	}
-	known, err := o.Alerts.Load(ctx) // the first report may have changed the records
-	if err != nil {
+	known, err := o.Alerts.reported(ctx) // the first report may have changed the records
+	if known == nil {
 		return err
 	}
 	followUp.known = known

@@ -13,7 +13,7 @@ import (
 )
 
 // deniedPrefix starts the text of a denial, which each check tests again. Only this text identifies a
-// denial that an earlier release has stored, so it must not change.
+// stored denial, so it must not change.
 const deniedPrefix = "the observer is not allowed to invoke "
 
 // withFindings adds two findings to a job's monitoring state. Deployed gets the time at which its alias was moved,

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -26,19 +25,9 @@ func (f *stepped) recordRequests(during func()) (requests []string) {
 	return requests
 }
 
-// withEvents starts a test in which the observer also publishes alert events.
-func withEvents(t *testing.T, test func(*stepped)) {
-	t.Helper()
-	inSteps(t, night.Add(-10*minute), func(f *stepped) {
-		f.Env[installation.AlertBusVariable] = installation.Name
-		f.RestartObserver()
-		test(f)
-	})
-}
-
 func TestIdleCheckRepeatsNoRequest(t *testing.T) {
 	t.Parallel()
-	withEvents(t, func(f *stepped) {
+	inMonitoring(t, func(f *stepped) {
 		f.fire(f.adopt(nightlyCron), 0, nil)
 		f.checkAt(10 * minute)
 		for name, check := range map[string]func(){"full check": func() { f.check() }, "check of unfinished ticks": f.CheckUnfinished} {
@@ -54,7 +43,7 @@ func TestIdleCheckRepeatsNoRequest(t *testing.T) {
 // The second read shows what another check has published before this check got its turn.
 func TestCheckWithAlertReadsIncidentsTwice(t *testing.T) {
 	t.Parallel()
-	withEvents(t, func(f *stepped) {
+	inMonitoring(t, func(f *stepped) {
 		f.fire(f.adopt(nightlyCron), 0, errExport)
 		reads := 0
 		for _, request := range f.recordRequests(func() { f.checkAt(10*minute, "export is overdue") }) {
@@ -73,8 +62,6 @@ func TestRejectedInvocationIsPublishedBySameCheck(t *testing.T) {
 	t.Parallel()
 	inSteps(t, midnight, func(steps *stepped) {
 		s := &neighbors{stepped: steps, runs: map[string][]string{}}
-		s.Env[installation.AlertBusVariable] = installation.Name
-		s.RestartObserver()
 		s.deploy("bad", longSpec, true)
 		s.check()
 		s.Account.Fail("Invoke", "ResourceConflictException")

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -17,13 +16,9 @@ func TestPartsOfPollFailSeparately(t *testing.T) {
 		inject            func(*longStack)
 		invoked, messages int
 	}{
-		"alert states": {func(s *longStack) {
-			messages, _ := s.Observer.Alerts.(observer.Messages)
-			messages.Table.Name = "missing"
-			s.Observer.Alerts = messages
-		}, 1, 0},
-		"topic":    {func(s *longStack) { s.Account.Deny = "Publish" }, 1, 0},
-		"manifest": {func(s *longStack) { s.Account.Hang = "GetParametersByPath" }, 0, 1},
+		"alert states": {func(s *longStack) { s.Observer.Alerts.Table.Name = "missing" }, 1, 0},
+		"topic":        {func(s *longStack) { s.Account.Deny = "Publish" }, 1, 0},
+		"manifest":     {func(s *longStack) { s.Account.Hang = "GetParametersByPath" }, 0, 1},
 		"history": {func(s *longStack) {
 			var err error
 			if s.Observer.History, err = history.New(s.DB.Client(), history.Config{Table: "missing", PartitionKey: "pk", SortKey: "sk"}); err != nil {
@@ -32,7 +27,6 @@ func TestPartsOfPollFailSeparately(t *testing.T) {
 		}, 1, 1},
 	} {
 		inLongStack(t, func(s *longStack) {
-			s.shareMonitoring()
 			s.DeployJob(manifest.Job{Spec: weekly})
 			s.yield(time.Now())
 			s.fail(weekly)

@@ -31,7 +31,7 @@ func installedOn(t *testing.T, table stored.Table) (*Observer, *installationJobs
 	app := &wiring.App{Locks: locks, PartitionKey: "pk", SortKey: "sk", AWS: accounttest.New().Config(), Logger: slog.New(slog.DiscardHandler)}
 	variables := map[string]string{
 		"AWS_LAMBDA_FUNCTION_NAME": installation.Observer,
-		installation.LayerVariable: "layer", installation.TagVariable: "tag", installation.TopicVariable: "topic", installation.AlertBusVariable: "bus",
+		installation.LayerVariable: "layer", installation.TopicVariable: "topic", installation.AlertBusVariable: "bus",
 	}
 	o, err := New(func(name string) string { return variables[name] }, app, table.Client)
 	if err != nil {
@@ -112,7 +112,7 @@ func TestStoredFormatOfDiscovery(t *testing.T) {
 func TestStoredFormatOfMarks(t *testing.T) {
 	table := stored.NewTable(t)
 	o, _ := installedOn(t, table)
-	published := &o.Alerts.(Messages).events.published
+	published := &o.Alerts.events.published
 	published.set(t.Context())
 	o.probeTable(t.Context())
 	table.Want(

@@ -73,7 +73,7 @@ type invocation struct {
 	payload []byte
 }
 
-// inSteps starts a test at a time. The observer sends only SNS messages.
+// inSteps starts a test at a time.
 func inSteps(t *testing.T, start time.Time, test func(*stepped)) {
 	t.Helper()
 	withOptions(t, simulation.Options{Start: start, Manual: true}, test)
@@ -88,37 +88,24 @@ func withOptions(t *testing.T, options simulation.Options, test func(*stepped)) 
 			s.queue = append(s.queue, invocation{target: target, payload: payload})
 			return true
 		}
-		delete(s.Env, installation.AlertBusVariable)
-		s.RestartObserver()
 		test(s)
 	})
 }
 
-// inMonitoring starts a test ten minutes before [night]. The observer invokes no function.
+// inMonitoring starts a test ten minutes before [night].
 func inMonitoring(t *testing.T, test func(*stepped)) {
 	t.Helper()
-	inSteps(t, night.Add(-10*minute), func(s *stepped) {
-		delete(s.Env, installation.TagVariable)
-		s.RestartObserver()
-		test(s)
-	})
+	inSteps(t, night.Add(-10*minute), test)
 }
 
-// inAccount is like inMonitoring, but starts at [midnight]. The region in the commands of its alerts comes
-// from a variable instead of the topic's ARN.
+// inAccount starts a test at [midnight].
 func inAccount(t *testing.T, test func(*stepped)) {
 	t.Helper()
-	inSteps(t, midnight, func(s *stepped) {
-		delete(s.Env, installation.TagVariable)
-		s.Env[installation.TopicVariable] = "topic"
-		s.Env[installation.CommandVariable] = "solotick --region us-east-1"
-		s.RestartObserver()
-		test(s)
-	})
+	inSteps(t, midnight, test)
 }
 
-// inSharedStack starts a test at [midnight], in a stack with shared monitoring and the given jobs.
-func inSharedStack(t *testing.T, test func(*stepped), specs ...job.Spec) {
+// inSteppedStack starts a test at [midnight], in a stack with the given jobs.
+func inSteppedStack(t *testing.T, test func(*stepped), specs ...job.Spec) {
 	t.Helper()
 	withOptions(t, simulation.Options{Start: midnight, Manual: true, Stack: true}, func(s *stepped) {
 		for _, spec := range specs {
@@ -126,16 +113,6 @@ func inSharedStack(t *testing.T, test func(*stepped), specs ...job.Spec) {
 		}
 		test(s)
 	})
-}
-
-// inAlarmStack is like inSharedStack, for a stack with per-job alarms. Its observer reports only to its log.
-func inAlarmStack(t *testing.T, test func(*stepped), specs ...job.Spec) {
-	t.Helper()
-	inSharedStack(t, func(s *stepped) {
-		delete(s.Env, installation.TopicVariable)
-		s.RestartObserver()
-		test(s)
-	}, specs...)
 }
 
 // enqueue queues a rule's default event for a function.

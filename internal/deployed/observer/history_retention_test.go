@@ -21,28 +21,22 @@ func TestOnlyFrequentRunsExpireEarly(t *testing.T) {
 	run := events.RunEnded{Header: h, Outcome: "completed"}
 	for _, test := range []struct {
 		schedule string
-		shared   bool
 		event    events.Detail
 		want     time.Duration
 	}{
-		{"rate(5 minutes)", true, run, history.FrequentRetention},
-		{"cron(0/5 * ? * MON-FRI *)", true, events.RunStarted{Header: h}, history.FrequentRetention},
-		{"rate(5 minutes)", false, run, history.Retention},
-		{"rate(5 minutes)", true, events.ControlChanged{Header: h}, history.Retention},
-		{"rate(5 minutes)", true, events.Gap{Header: h}, history.Retention},
-		{"rate(10 minutes)", true, run, history.Retention},
-		{"cron(* 0 1 * ? *)", true, run, history.Retention},
+		{"rate(5 minutes)", run, history.FrequentRetention},
+		{"cron(0/5 * ? * MON-FRI *)", events.RunStarted{Header: h}, history.FrequentRetention},
+		{"rate(5 minutes)", events.ControlChanged{Header: h}, history.Retention},
+		{"rate(5 minutes)", events.Gap{Header: h}, history.Retention},
+		{"rate(10 minutes)", run, history.Retention},
+		{"cron(* 0 1 * ? *)", run, history.Retention},
 	} {
-		inAlarmStack(t, func(s *stepped) {
+		inSteppedStack(t, func(s *stepped) {
 			s.DeployJob(manifest.Job{Spec: job.Spec{Name: h.Job, Schedule: test.schedule, TimeZone: "Europe/Berlin"}})
-			s.pollLog()
+			s.check()
 			var err error
 			if s.Locks, err = lockkit.New(s.DB.Client(), installation.Name, lockkit.WithTTL("expires", day)); err != nil {
 				s.Fatal(err)
-			}
-			if test.shared {
-				s.Env[installation.TopicVariable] = "topic"
-				s.Env[installation.LayerVariable] = "layer"
 			}
 			s.RestartObserver()
 			s.Must(s.Observer.OnEvent(s.Context(), events.Envelope{ID: "id", Detail: test.event}))

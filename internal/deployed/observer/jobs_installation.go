@@ -29,21 +29,18 @@ type installationJobs struct {
 	app   *wiring.App
 	items ownitems.Table
 	key   string
-	// positionKey is the partition key of the position of discovery. It starts with "ALERT#", which
-	// the role of every release can write.
+	// positionKey is the partition key of the position of discovery. It is stored; do not change it.
 	positionKey string
-	// continues is false under the template of an earlier release, whose role cannot invoke jobs.
-	continues bool
-	canary    string // see [discovery.Query.Canary]
+	canary      string // see [discovery.Query.Canary]
 
 	cache    discovery.Cache
 	long     longJobs
 	searched sync.Map // time of the last search for a lock that find did not find
 }
 
-func newInstallationJobs(stack Jobs, app *wiring.App, items ownitems.Table, observer string, continues bool) *installationJobs {
+func newInstallationJobs(stack Jobs, app *wiring.App, items ownitems.Table, observer string) *installationJobs {
 	return &installationJobs{
-		stack: stack, app: app, items: items, continues: continues,
+		stack: stack, app: app, items: items,
 		key:         catalog.StoredPrefix + observer,
 		positionKey: "ALERT#" + observer + "#discovery",
 	}
@@ -70,7 +67,7 @@ func (d *installationJobs) List(ctx context.Context, in overdue.Input) (Listing,
 		listing.schedules[j.Spec.Name] = scheduleState{fires: !j.Disabled}
 	}
 	// Without the stored jobs, update could not tell what has changed.
-	if d.continues && storeErr == nil {
+	if storeErr == nil {
 		var unread []catalog.Job
 		unread, storeErr = d.update(ctx, stored, listing)
 		listing.Jobs = append(listing.Jobs, unread...)
@@ -108,17 +105,13 @@ func (d *installationJobs) Long(ctx context.Context) (map[string]catalog.Job, er
 }
 
 // load returns the stored jobs by lock name, and caches them so that a poll needs only one query. It
-// omits invalid items, which the next poll replaces. An observer that cannot continue jobs stores none,
-// and gets an empty map.
+// omits invalid items, which the next poll replaces.
 func (d *installationJobs) load(ctx context.Context) (map[string]catalog.Job, error) {
-	jobs := map[string]catalog.Job{}
-	if !d.continues {
-		return jobs, nil
-	}
 	stored, err := ownitems.Query[catalog.Stored](ctx, d.items, d.key, attrJob)
 	if err != nil {
 		return nil, fmt.Errorf("read discovered jobs: %w", err)
 	}
+	jobs := map[string]catalog.Job{}
 	for _, j := range stored {
 		if j.Trigger != nil { // otherwise the item is invalid
 			jobs[j.Spec.Name] = catalog.FromStored(j)

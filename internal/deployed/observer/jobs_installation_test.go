@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/observer"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/accounttest"
@@ -176,22 +175,6 @@ func TestLateRuleEventDoesNotRepeatTickThatObserverStarted(t *testing.T) {
 			s.wantPages(exportPages)
 		})
 	}
-}
-
-// An installation of an earlier release has no permission to invoke functions or to update locks,
-// and does not set the variable.
-func TestOlderInstallationTemplateOnlyMonitors(t *testing.T) {
-	t.Parallel()
-	inExportJob(t, `{"finishWithin":"1h"}`, func(s *exportJob) {
-		delete(s.Env, installation.TagVariable)
-		s.RestartObserver()
-		s.poll(0)
-		s.deliver()
-		s.poll(time.Hour+overdue.Every, "export is overdue")
-		if s.wantPages(1); s.Account.Calls["Invoke"] != 0 {
-			s.Errorf("requests %v", s.Account.Calls)
-		}
-	})
 }
 
 func TestNewJobsShareOneDiscovery(t *testing.T) {

@@ -67,7 +67,7 @@ func (d *installationJobs) search(ctx context.Context, q discovery.Query, from d
 
 // find looks for the job of an event, in case the job was deployed after the last discovery. It
 // finds a job only if its lock is named after a function and has an unfinished tick, so other jobs'
-// events cause no search. It finds nothing in an observer that cannot continue jobs.
+// events cause no search.
 //
 // One instance at a time searches, and it stores all new long jobs. Meanwhile, find does not find
 // the job in other instances. The next check of unfinished ticks then continues the job.
@@ -75,7 +75,7 @@ func (d *installationJobs) find(ctx context.Context, event events.Detail) (_ cat
 	name := event.About().Job
 	ended, _ := event.(events.RunEnded)
 	tickCompleted := ended.Outcome == string(singleton.Completed) && ended.Partition == nil
-	if !d.continues || tickCompleted || !isNamedAfterFunction(name) {
+	if tickCompleted || !isNamedAfterFunction(name) {
 		return catalog.Job{}, false, nil
 	}
 	// An unreadable lock counts as having no unfinished tick. The next poll reports it, and continues its job.

@@ -28,7 +28,7 @@ func TestFindReadsStoredJobsBeforeSearch(t *testing.T) {
 		j.Spec = job.Spec{Name: "arn:aws:lambda:us-east-1:123456789012:function:report", Timeout: time.Minute, FinishWithin: time.Hour}
 		singleton.Do(t.Context(), locks, j.Spec, events.Tick{Time: time.Now()}, func(context.Context, *singleton.Run) error { return errors.New("disk full") })
 		items := ownitems.Table{Client: db, Name: "locks", PartitionKey: "pk", SortKey: "sk"}
-		d := &installationJobs{app: &wiring.App{Locks: locks}, items: items, key: "jobs", continues: true}
+		d := &installationJobs{app: &wiring.App{Locks: locks}, items: items, key: "jobs"}
 		if err := items.Put(t.Context(), d.key, hash(j.Spec.Name), attrJob, j.Stored()); err != nil {
 			t.Fatal(err)
 		}

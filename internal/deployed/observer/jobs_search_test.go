@@ -101,7 +101,6 @@ func TestUnreadTriggerStartsNoTick(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
 	inAccount(t, func(s *stepped) {
-		s.Env[installation.TagVariable] = installation.ContinueTag
 		addScheduledJobs(s.Account, 99)
 		s.Account.Adopted("report", `SOLOTICK_SPEC={"finishWithin":"6h"}`)["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
 		s.Account.Schedule("report", "cron(5 0 * * ? *)", "report", "")

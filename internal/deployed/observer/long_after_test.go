@@ -16,7 +16,6 @@ import (
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -229,15 +228,6 @@ func TestAfterRecordsUpstreamGapThatWasReplacedDuringPause(t *testing.T) {
 			p.Errorf("the report has the gap %v, which must include the first hour", gap)
 		}
 	})
-}
-
-// An observer that predates After requires a valid schedule before it starts a missed tick.
-func TestAfterEntryHasNoValidSchedule(t *testing.T) {
-	t.Parallel()
-	entry := overdue.NewJob(follower("report", "import", hourlyCron), 0, false)
-	if _, err := schedule.Parse(entry.Schedule, ""); err == nil || entry.Schedule == "" {
-		t.Errorf("schedule %q: an older observer would start the job's ticks, or check no job", entry.Schedule)
-	}
 }
 
 // TestAfterProperties runs an hourly import, a diamond below it and a daily report through random

@@ -115,7 +115,7 @@ func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 	t.Parallel()
 	var sent [][]byte
 	var want []history.Entry
-	inAlarmStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		c := &chain{stepped: s, minute: time.Now().Truncate(time.Minute), spec: job.Spec{Name: "report", Lease: 10 * time.Second, Timeout: time.Minute, MaxAge: 10 * time.Minute}}
 		everyOutcome(c)
 		sent = slices.Clone(s.Held)
@@ -134,7 +134,7 @@ func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 
 	random := seed.Rand(t)
 	for range 10 {
-		inAlarmStack(t, func(s *stepped) {
+		inSteppedStack(t, func(s *stepped) {
 			s.Held = slices.Concat(sent, sent)
 			random.Shuffle(len(s.Held), func(i, j int) { s.Held[i], s.Held[j] = s.Held[j], s.Held[i] })
 			s.Must(s.DeliverHeld())

@@ -21,7 +21,7 @@ import (
 
 var longJob = job.Spec{Name: "long", Schedule: "cron(0 2 * * ? *)", FinishWithin: 24 * time.Hour}
 
-// longStack is a stack with longJob and per-job alarms.
+// longStack is a stack with longJob.
 type longStack struct {
 	*stepped
 	reads int // of the manifest
@@ -29,7 +29,7 @@ type longStack struct {
 
 func inLongStack(t *testing.T, test func(*longStack)) {
 	t.Helper()
-	inAlarmStack(t, func(steps *stepped) {
+	inSteppedStack(t, func(steps *stepped) {
 		s := &longStack{stepped: steps}
 		s.Account.Cloud.Deployed = func() time.Time {
 			s.reads++
@@ -37,12 +37,6 @@ func inLongStack(t *testing.T, test func(*longStack)) {
 		}
 		test(s)
 	}, longJob)
-}
-
-// shareMonitoring makes the observer send SNS messages.
-func (s *longStack) shareMonitoring() {
-	s.Env[installation.TopicVariable] = "topic"
-	s.RestartObserver()
 }
 
 // yield runs the job for one page of work, leaves the tick unfinished and returns the run's event.
@@ -118,12 +112,10 @@ func TestPollRetriesMissedTickUntilOverdue(t *testing.T) {
 	t.Parallel()
 	inLongStack(t, func(s *longStack) {
 		due := time.Now().Add(2 * time.Hour)
-		if logged, at := s.pollUntil(due.Add(time.Hour)); !strings.Contains(logged, "job failing") || len(s.queue) < 3 {
-			t.Errorf("after %d invocations, logged %q at %s", len(s.queue), logged, at)
+		if m := s.nextMessage(due.Add(time.Hour)); m.Subject != "solotick: long is failing" || len(s.queue) < 3 {
+			t.Errorf("after %d invocations, got the message %q at %s", len(s.queue), m.Subject, m.At)
 		}
-		for time.Since(due) < 48*time.Hour && !strings.Contains(s.pollLog(), "job overdue") {
-			time.Sleep(overdue.Every)
-		}
+		s.contains(s.nextMessage(due.Add(2*day)).Subject, "long is overdue")
 		if late := time.Since(due) - longJob.FinishWithin; late < 0 || late > 3*overdue.Every || len(s.queue) < 5 || len(s.queue) > 20 {
 			t.Errorf("overdue %s after FinishWithin, with %d invocations", late, len(s.queue))
 		}
@@ -136,7 +128,7 @@ func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
 		s.yield(time.Now())
 		time.Sleep(overdue.Every)
 		s.DeployJob(manifest.Job{Spec: longJob, Disabled: true})
-		if s.pollLog(); len(s.queue) != 1 {
+		if s.check(); len(s.queue) != 1 {
 			t.Errorf("%d invocations, want 1", len(s.queue))
 		}
 	})
@@ -147,7 +139,7 @@ func TestMissingManifestMeansNoJobsYet(t *testing.T) {
 	inLongStack(t, func(s *longStack) {
 		s.Account.Cloud.Stack = "another"
 		s.wantInvoked(s.yield(time.Now()), 0)
-		s.pollLog()
+		s.check()
 		s.Account.Cloud.Stack = installation.Name
 		if s.nextMinute(); len(s.queue) != 1 {
 			t.Errorf("%d invocations after the manifest was created, want 1", len(s.queue))

@@ -30,7 +30,7 @@ func withEmptyTable(t *testing.T, test func(*singletontest.World, *Observer, own
 			w.T.Fatal(err)
 		}
 		alerts := Messages{Store: alert.Store{Table: items, Scope: "observer"}}
-		test(w, &Observer{Config: Config{History: store, Alerts: alerts, Logger: slog.New(slog.DiscardHandler)}}, items)
+		test(w, &Observer{Config: Config{History: store, Alerts: &alerts, Logger: slog.New(slog.DiscardHandler)}}, items)
 	})
 }
 

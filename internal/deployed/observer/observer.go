@@ -47,14 +47,14 @@ type Invoker interface {
 	Denial(ctx context.Context, j catalog.Job) string
 }
 
-// Config holds the parts of an [Observer]. All are required, and must be safe for concurrent use.
+// Config holds the parts of an [Observer]. All but Alerts are required, and all must be safe for concurrent use.
 type Config struct {
 	Locks   *lockkit.LockTable
 	History *history.Store
 	Records *records.Store
 	Jobs    Jobs
 	Invoker Invoker
-	Alerts  Alerts
+	Alerts  *Messages     // nil in a stack without cdk.NewMonitoring
 	Period  time.Duration // the time between checks
 	Logger  *slog.Logger
 }
@@ -91,29 +91,26 @@ func New(getenv func(string) string, app *wiring.App, client *dynamodb.Client) (
 		Locks: app.Locks, History: store, Records: evidence,
 		Jobs:    newStackJobs(app, getenv(describe.Manifest), name),
 		Invoker: lambdaInvoker{client: lambda.NewFromConfig(app.AWS), logger: app.Logger},
-		Alerts:  alarms{},
 		Period:  overdue.WorkEvery,
 		Logger:  app.Logger,
 	})
 	if getenv(installation.LayerVariable) != "" {
-		continues := getenv(installation.TagVariable) != "" // an older template lacks it, and cannot invoke jobs
-		o.Jobs = newInstallationJobs(o.Jobs, app, items, name, continues)
+		o.Jobs = newInstallationJobs(o.Jobs, app, items, name)
 	}
 	if topic := getenv(installation.TopicVariable); topic != "" {
 		states := alert.Store{Table: items, Scope: name}
 		command := cmp.Or(getenv(installation.CommandVariable), "solotick")
 		publisher := alert.Topic{Client: sns.NewFromConfig(app.AWS), ARN: topic, Table: table, Command: command}
-		o.Alerts = Messages{Store: states, Publisher: publisher, events: newRouter(getenv, app, states, publisher)}
-
-		// Without per-job alarms, frequent jobs also get a shorter history.
-		config.Retention = history.FrequentRetention
-		shortLived, err := history.New(client, config)
-		if err != nil {
-			return nil, err
-		}
-		frequent := &frequentJobs{history: shortLived, others: store}
-		o.put = frequent.Put
+		o.Alerts = &Messages{Store: states, Publisher: publisher, events: newRouter(getenv, app, states, publisher)}
 	}
+
+	config.Retention = history.FrequentRetention
+	shortLived, err := history.New(client, config)
+	if err != nil {
+		return nil, err
+	}
+	frequent := &frequentJobs{history: shortLived, others: store}
+	o.put = frequent.Put
 	return o, nil
 }
 
@@ -189,7 +186,6 @@ func (o *Observer) handleEvent(ctx context.Context, e events.Envelope) error {
 // OnEvent invokes the event's job again if needed, stores the event in the history, and updates the
 // job's monitoring state and ledger. Each step runs even if another fails.
 func (o *Observer) OnEvent(ctx context.Context, e events.Envelope) error {
-	o.Alerts.onEvent(ctx, o, e.Detail)
 	return errors.Join(
 		o.wake(ctx, e.Detail),
 		o.record(ctx, e),

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -33,34 +33,32 @@ func (f *stepped) send(input string) error {
 	return f.Observer.Handle(f.Context(), json.RawMessage(input))
 }
 
-// pollLog runs a full check of a stack with one job, and returns the lines about the job, except its health.
-func (f *stepped) pollLog() string {
-	f.Helper()
-	f.TakeObserverLog()
-	f.Must(f.Check())
-	lines := strings.Split(strings.TrimSpace(f.ObserverLog()), "\n")
-	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, `msg="job health"`) })
-	last := len(lines) - 1
-	if !strings.Contains(lines[last], `msg="jobs looked after" jobs=1`) {
-		f.Errorf("the poll's last log line is %q", lines[last])
-	}
-	return strings.Join(lines[:last], "\n")
-}
-
-// pollUntil polls every ten minutes and returns the first message about the job and its time.
-func (f *stepped) pollUntil(end time.Time) (string, time.Time) {
+// nextMessage runs a full check every ten minutes, until one sends a message. It returns that message, or the zero
+// value at the end time.
+func (f *stepped) nextMessage(end time.Time) simulation.Message {
 	f.Helper()
 	for ; time.Now().Before(end); time.Sleep(overdue.Every) {
-		if logged := f.pollLog(); logged != "" {
-			return logged, time.Now()
+		if messages := f.check(); len(messages) > 0 {
+			return messages[0]
 		}
 	}
-	return "", time.Time{}
+	return simulation.Message{}
+}
+
+// wantOverdue checks that the next message comes at a time, and reports a tick as overdue.
+func (f *stepped) wantOverdue(tick, at time.Time) {
+	f.Helper()
+	m := f.nextMessage(at.Add(overdue.Every))
+	if !m.At.Equal(at) {
+		f.Fatalf("got the message %q at %s, want one at %s", m.Subject, m.At, at)
+	}
+	f.contains(m.Subject, "is overdue")
+	f.contains(m.Text, "tick "+tick.UTC().Format(time.RFC3339)+" did not complete")
 }
 
 func TestObserverStoresEachEventOnce(t *testing.T) {
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		var log strings.Builder
 		s.Observer.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		files, err := filepath.Glob("../../../events/testdata/outbound/*.json")
@@ -89,13 +87,15 @@ func TestObserverStoresEachEventOnce(t *testing.T) {
 
 func TestObserverRejectsInvalidInput(t *testing.T) {
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		for input, want := range map[string]string{
 			`{}`:                  `an event with source ""`,
 			`{"source":"aws.s3"}`: `an event with source "aws.s3"`,
 			`{"overdue":7}`:       `job list 7`,
 			`{"overdue":[{"schedule":"rate(1 day)"}]}`: `invalid job ""`,
-			`7`: "invalid EventBridge envelope",
+			`{"overdue":["weekly"]}`:                   `job list ["weekly"]`,
+			`{"overdue":[{"job":"weekly"}]}`:           "an entry has no schedule",
+			`7`:                                        "invalid EventBridge envelope",
 		} {
 			if err := s.send(input); err == nil || !strings.Contains(err.Error(), want) {
 				s.Errorf("%s: got %v, want %s", input, err, want)
@@ -104,70 +104,54 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 		if err := s.send(`{"source":"solotick","id":"1","detail-type":"of tomorrow","detail":{}}`); err != nil || !strings.Contains(s.ObserverLog(), "event skipped") {
 			s.Errorf("event from a newer producer: %v, %s", err, s.ObserverLog())
 		}
-		for _, older := range []string{`{"overdue":["weekly"]}`, `{"overdue":[{"job":"weekly","expected_interval_s":691200}]}`} {
-			if err := s.send(older); err != nil || !strings.Contains(s.ObserverLog(), "deploy the stack again") {
-				s.Errorf("input from an older stack: %v, %s", err, s.ObserverLog())
-			}
-		}
 	})
 }
 
-func TestInvalidEntryRaisesOnlyItsOwnAlarm(t *testing.T) {
+func TestInvalidEntryAlertsOnlyForItsJob(t *testing.T) {
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		for entry, want := range map[string]string{`{"job":"j","schedule":"rate(1 day)"}`: "takes_s 0", `{"job":"j","schedule":"@daily","takes_s":60}`: "@daily"} {
-			err := s.send(`{"overdue":[` + entry + `]}`)
-			if log := s.ObserverLog(); err != nil || !strings.Contains(log, `msg="job overdue" job=j`) || !strings.Contains(log, want) || !strings.Contains(log, "jobs looked after") {
-				s.Errorf("%s: error %v, log %s", entry, err, log)
-			}
-		}
-	})
+	for entry, want := range map[string]string{`{"job":"j","schedule":"rate(1 day)"}`: "takes_s 0", `{"job":"j","schedule":"@daily","takes_s":60}`: "@daily"} {
+		inSteppedStack(t, func(s *stepped) {
+			s.Must(s.send(`{"overdue":[` + entry + `]}`))
+			s.contains(s.WantMessages("j is failing"), want)
+			s.contains(s.ObserverLog(), "jobs looked after")
+		})
+	}
 }
 
 func TestObserverReportsMissedTick(t *testing.T) {
 	slow.SkipIfRace(t)
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) { // starts at midnight on Saturday, 2000-01-01
-		if logged, at := s.pollUntil(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC)); !strings.Contains(logged, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
-			s.Errorf("before the first run: got %q at %s", logged, at)
-		}
+	inSteppedStack(t, func(s *stepped) { // starts at midnight on Saturday, 2000-01-01
+		first := midnight.Add(2 * hour)
+		s.wantOverdue(first, first.Add(overdue.Every))
 		s.complete(weekly) // manual run
-		if logged, at := s.pollUntil(time.Date(2000, 1, 8, 2, 6, 0, 0, time.UTC)); logged != "" {
-			s.Errorf("after the manual run: %q at %s", logged, at)
-		}
-		if logged, _ := s.pollUntil(time.Date(2000, 1, 9, 0, 0, 0, 0, time.UTC)); !strings.Contains(logged, "due=2000-01-08T02:00:00.000Z last_completed=2000-01-01T02:10:00.000Z") {
-			s.Errorf("a week later: %q", logged)
-		}
-		s.complete(weekly)
-		if logged := s.pollLog(); logged != "" {
-			s.Errorf("after a completed tick: %q", logged)
-		}
+		s.poll(overdue.Every, "weekly recovered")
+
+		second := first.AddDate(0, 0, 7)
+		s.wantOverdue(second, second.Add(overdue.Every))
 	}, weekly)
 }
 
 func TestScheduleChangeRestartsMonitoring(t *testing.T) {
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.complete(weekly)
-		s.pollLog()
-		time.Sleep(2*24*time.Hour + 12*time.Hour)
+		s.poll(0)
+		time.Sleep(2*day + 12*hour)
 		s.DeployJob(manifest.Job{Spec: daily})
-		if logged, at := s.pollUntil(time.Date(2000, 1, 6, 0, 0, 0, 0, time.UTC)); !at.Equal(time.Date(2000, 1, 4, 2, 10, 0, 0, time.UTC)) {
-			s.Errorf("after changing to a daily schedule: got %q at %s", logged, at)
-		}
+		due := time.Date(2000, 1, 4, 2, 0, 0, 0, time.UTC)
+		s.wantOverdue(due, due.Add(overdue.Every))
+		s.complete(daily)
+		s.poll(overdue.Every, "weekly recovered")
+
 		s.DeployJob(manifest.Job{Spec: daily, Disabled: true})
-		for range 3 * 24 * 6 {
-			if logged := s.pollLog(); logged != "" {
-				s.Fatalf("while the schedule is disabled: got %q", logged)
-			}
-			time.Sleep(overdue.Every)
+		if m := s.nextMessage(time.Now().Add(3 * day)); m.Subject != "" {
+			s.Fatalf("while the schedule is disabled: got %q", m.Text)
 		}
 		s.DeployJob(manifest.Job{Spec: daily})
-		if logged := s.pollLog(); logged != "" {
-			s.Errorf("after enabling the schedule: got %q", logged)
-		}
+		s.poll(0)
 	}, weekly)
 }
 
@@ -175,21 +159,16 @@ func TestPausedJobIsNotOverdue(t *testing.T) {
 	slow.SkipIfRace(t)
 	slow.SkipIfShort(t)
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		s.pollLog()
+	inSteppedStack(t, func(s *stepped) {
+		s.poll(0)
 		end := time.Date(2000, 1, 5, 12, 5, 0, 0, time.UTC)
 		if _, err := s.controls.Pause(s.Context(), daily.Name, control.Pause{By: "ana", Why: "moving", Until: end}); err != nil {
 			s.Fatal(err)
 		}
-		for ; time.Now().Before(end); time.Sleep(overdue.Every) {
-			if got := s.pollLog(); !strings.Contains(got, `level=INFO msg="job paused" job=weekly`) || !strings.Contains(got, "by=ana") || strings.Contains(got, "overdue") {
-				s.Fatalf("while it is paused: %s", got)
-			}
-		}
+
 		// Once the pause expires, the observer expects the job to complete its next tick.
-		if logged, at := s.pollUntil(end.AddDate(0, 0, 3)); !strings.Contains(logged, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
-			s.Errorf("after the pause: %q at %s", logged, at)
-		}
+		due := time.Date(2000, 1, 6, 2, 0, 0, 0, time.UTC)
+		s.wantOverdue(due, due.Add(overdue.Every))
 	}, daily)
 }
 
@@ -208,14 +187,14 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 		{-time.Hour, -2 * time.Minute, due},
 	} {
 		for _, expires := range []bool{true, false} {
-			inAlarmStack(t, func(s *stepped) {
+			inSteppedStack(t, func(s *stepped) {
 				time.Sleep(time.Until(due.AddDate(0, 0, -1)))
 				s.complete(daily) // the job's last run
-				p, logged := control.Pause{By: "ana", Why: "moving"}, ""
+				p := control.Pause{By: "ana", Why: "moving"}
 				if expires {
 					p.Until = due.Add(c.end)
 				}
-				for ; !strings.Contains(logged, "job overdue") && time.Now().Before(due.AddDate(0, 0, 2)); time.Sleep(time.Minute) {
+				for ; len(s.Messages()) == 0 && time.Now().Before(due.AddDate(0, 0, 2)); time.Sleep(time.Minute) {
 					switch now := time.Now(); {
 					case now.Equal(due.Add(c.begin)):
 						var err error
@@ -227,11 +206,11 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 						s.Must(s.Publish(s.Context(), events.ControlChanged{Header: events.Header{Job: daily.Name, At: now}, Control: events.ControlResume, ControlID: p.ID, By: "ben"}))
 						s.Must(s.DeliverHeld())
 					case now.Minute()%10 == 5:
-						logged = s.pollLog()
+						s.check()
 					}
 				}
-				if want := "due=" + c.missed.Format("2006-01-02T15:04:05"); !strings.Contains(logged, want) {
-					s.Errorf("paused from %s to %s, expires %t: %q, want %s", c.begin, c.end, expires, logged, want)
+				if text := s.WantMessages("weekly is overdue"); !strings.Contains(text, "tick "+c.missed.Format(time.RFC3339)) {
+					s.Errorf("paused from %s to %s, expires %t: %q, want %s", c.begin, c.end, expires, text, c.missed)
 				}
 			}, daily)
 		}
@@ -240,11 +219,11 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 
 func TestManualRunDoesNotShiftRate(t *testing.T) {
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		rate := weekly
 		rate.Schedule = "rate(1 day)"
 		s.DeployJob(manifest.Job{Spec: rate})
-		s.pollLog()
+		s.poll(0)
 		time.Sleep(3 * time.Hour)
 		delivered := time.Now()
 		for _, source := range []events.Kind{events.KindSchedule, events.KindManual} {
@@ -255,21 +234,16 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 			}
 			time.Sleep(5 * time.Hour)
 		}
-		if logged, at := s.pollUntil(delivered.AddDate(0, 0, 5)); !at.Equal(delivered.Add(24*time.Hour+10*time.Minute)) || !strings.Contains(logged, "job overdue") {
-			s.Errorf("got %q at %s, want overdue ten minutes after tick %s", logged, at, delivered.AddDate(0, 0, 1))
-		}
+		s.wantOverdue(delivered.Add(day), delivered.Add(day+overdue.Every))
 	})
 }
 
 // A corrupt lock blocks every run, so the job misses its ticks.
 func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 	t.Parallel()
-	inAlarmStack(t, func(s *stepped) {
-		s.pollLog()
+	inSteppedStack(t, func(s *stepped) {
+		s.poll(0)
 		s.corrupt(weekly.Name, lockkit.AttrOwner, &types.AttributeValueMemberN{Value: "7"})
-		time.Sleep(3 * time.Hour)
-		if logged := s.pollLog(); !strings.Contains(logged, "job overdue") {
-			s.Errorf("%q", logged)
-		}
+		s.poll(3*time.Hour, "weekly is overdue")
 	}, weekly)
 }

@@ -22,7 +22,7 @@ import (
 
 const (
 	// schedulesTimeout limits all reads of one poll together. An observer in a VPC may have no
-	// route to Scheduler, and an older stack's observer times out after 30 seconds.
+	// route to Scheduler.
 	schedulesTimeout = 10 * time.Second
 	// deploymentLag is how long a deployment may take between disabling a job's schedule and
 	// updating the observer's input.

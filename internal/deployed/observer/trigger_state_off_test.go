@@ -1,7 +1,6 @@
 package observer_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -9,35 +8,30 @@ import (
 	"github.com/solotick/solotick/internal/overdue"
 )
 
-func (s *longStack) wantAlarm(after time.Duration, want bool) {
-	s.Helper()
-	time.Sleep(after)
-	if logged := s.pollLog(); strings.Contains(logged, "job overdue") != want {
-		s.Fatalf("want an alarm: %t; logged %q", want, logged)
-	}
-}
-
-func TestClosureClearsAlarmOfStackScheduleUntilItReturns(t *testing.T) {
+func TestClosureEndsAlertOfStackScheduleUntilItReturns(t *testing.T) {
 	inLongStack(t, func(s *longStack) {
 		s.Disable(longJob.Name)
-		s.wantAlarm(overdue.Every, true)
+		s.poll(overdue.Every, "long is disabled")
 		time.Sleep(time.Minute)
 		s.Must(s.Observer.Records.Close(s.Context(), longJob.Name, health.Closure{Trigger: true, At: time.Now()}))
-		s.wantAlarm(overdue.Every, false)
-		s.wantAlarm(72*time.Hour, false)
+		s.poll(overdue.Every, "long had its incident closed")
+		s.poll(72 * time.Hour)
 		s.Enable(longJob.Name)
-		s.wantAlarm(overdue.Every, false)
+		s.poll(overdue.Every)
 		s.Disable(longJob.Name)
-		s.wantAlarm(overdue.Every, true)
+		s.poll(overdue.Every, "long is disabled")
 	})
 }
 
-func TestEndedStackScheduleAlarmsOnlyForItsLastTick(t *testing.T) {
+func TestEndedStackScheduleAlertsOnlyForItsLastTick(t *testing.T) {
 	for end, lost := range map[time.Duration]bool{time.Minute: false, 3 * time.Hour: true} {
 		inLongStack(t, func(s *longStack) {
-			s.wantAlarm(0, false)
+			s.poll(0)
 			s.Account.Schedules[longJob.Name]["EndDate"] = time.Now().Add(end).Unix()
-			s.wantAlarm(72*time.Hour, lost)
+			s.checkAfter(72 * time.Hour)
+			if open := s.OpenIncidents(); len(open) > 0 != lost {
+				s.Errorf("ends after %s: got the open incidents %v", end, open)
+			}
 		})
 	}
 }

@@ -12,9 +12,9 @@ import (
 func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		change       func(*longStack)
-		starts       bool
-		alarmsBefore bool // the overdue alarm fires before any tick is due
+		change func(*longStack)
+		starts bool
+		alerts bool // before any tick is due
 	}{
 		"enabled":      {func(*longStack) {}, true, false},
 		"disabled":     {func(s *longStack) { s.Disable(longJob.Name) }, false, true},
@@ -25,33 +25,20 @@ func TestUndeliveredTickNeedsEnabledSchedule(t *testing.T) {
 	} {
 		inLongStack(t, func(s *longStack) {
 			test.change(s)
-			if logged := s.pollLog(); strings.Contains(logged, "job overdue") != test.alarmsBefore {
-				t.Errorf("%s: logged %q", name, logged)
+			if messages := s.check(); len(messages) > 0 != test.alerts {
+				t.Errorf("%s: got the messages %v", name, messages)
 			}
 			time.Sleep(3 * time.Hour)
-			if s.pollLog(); len(s.queue) == 1 != test.starts {
+			if s.check(); len(s.queue) == 1 != test.starts {
 				t.Errorf("%s: %d invocations", name, len(s.queue))
 			}
 		})
 	}
 }
 
-func TestReleasedInputStartsNoUndeliveredTick(t *testing.T) {
-	t.Parallel()
-	inLongStack(t, func(s *longStack) {
-		s.shareMonitoring()
-		s.OmitSchedules = true
-		s.poll(0)
-		s.poll(3 * time.Hour)
-		if s.poll(longJob.FinishWithin, "long is overdue"); len(s.queue) != 0 {
-			t.Errorf("%d invocations", len(s.queue))
-		}
-	})
-}
-
 func TestDisabledScheduleSendsOneAlert(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.poll(0)
 		s.Disable(weekly.Name)
 		s.poll(overdue.Every, "weekly is disabled")
@@ -68,7 +55,7 @@ func TestDisabledScheduleSendsOneAlert(t *testing.T) {
 
 func TestDeploymentThatDisablesScheduleSendsNoAlert(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.Disable(weekly.Name)
 		s.Account.Schedules[weekly.Name]["LastModificationDate"] = time.Now().Unix()
 		s.poll(time.Minute)
@@ -79,7 +66,7 @@ func TestDeploymentThatDisablesScheduleSendsNoAlert(t *testing.T) {
 
 func TestUnreachableSchedulerDoesNotHideMissedTick(t *testing.T) {
 	t.Parallel()
-	inSharedStack(t, func(s *stepped) {
+	inSteppedStack(t, func(s *stepped) {
 		s.Account.Hang = "GetSchedule"
 		s.poll(0)
 		s.poll(3*time.Hour, "weekly is overdue")

@@ -303,7 +303,7 @@ func (p *Playground) newStack(omit func(*deployedJob) bool) *localStack {
 	}
 	store := alert.Store{Table: ownitems.Table{Client: p.Client, Name: p.Locks, PartitionKey: partitionKey, SortKey: sortKey}, Scope: stack}
 	s.Observer = observer.NewFromConfig(observer.Config{
-		Locks: p.lockTable, History: p.history, Records: p.records, Jobs: s, Invoker: s, Alerts: observer.Messages{Store: store, Publisher: s},
+		Locks: p.lockTable, History: p.history, Records: p.records, Jobs: s, Invoker: s, Alerts: &observer.Messages{Store: store, Publisher: s},
 		Period: p.options.ObserverPeriod, Logger: slog.New(slog.DiscardHandler),
 	})
 	return s

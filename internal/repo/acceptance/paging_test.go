@@ -329,9 +329,6 @@ func TestSlowRunsDoNotPage(t *testing.T) {
 					p.Pass(15 * time.Minute)
 				}
 				p.wantNoPage()
-				if strings.Contains(p.ObserverLog(), `msg="job overdue"`) {
-					p.Error("the observer logged the line that raises a per-job alarm")
-				}
 			}})
 		}
 	}
