@@ -16,9 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// This file suggests corrections for error messages. DecodeSpec must not accept the mistakes,
-// because released wrappers and observers read the same value. The patterns are compiled on use,
-// so that they do not slow a cold start.
+// This file suggests corrections for error messages. The patterns are compiled on use, so that they
+// do not slow a cold start.
 
 const (
 	byteOrderMark = "\ufeff"

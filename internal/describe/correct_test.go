@@ -43,7 +43,7 @@ func TestReadSpecSuggestsCorrectedValue(t *testing.T) {
 	for text, want := range corrections {
 		_, err := ReadSpec(job.Spec{}, text)
 		if err == nil {
-			t.Fatalf("%s was accepted, but released wrappers reject it", text)
+			t.Fatalf("%s was accepted", text)
 		}
 		if _, got, _ := strings.Cut(err.Error(), "; change it to "); got != want {
 			t.Errorf("%s: suggested %q, want %q", text, got, want)

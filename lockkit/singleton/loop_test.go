@@ -2,7 +2,6 @@ package singleton_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -308,14 +307,7 @@ func TestLoopSendsNoMoreRequestsThanCheckpointsAndCommit(t *testing.T) {
 	}
 }
 
-// Every loop of an earlier release fails on a cursor that is not JSON. Its observer accepts any cursor
-// that has a tick and text.
-func TestMarkIsSafeForEarlierReleases(t *testing.T) {
-	for _, mark := range []string{itemloop.Finished, itemloop.Refused, itemloop.FinishedSQL("ID-3")} {
-		if json.Valid([]byte(mark)) {
-			t.Errorf("mark %q is JSON", mark)
-		}
-	}
+func TestFinishedLoopStoresItsMark(t *testing.T) {
 	y := &story{}
 	got := singletontest.Run(t, shortJob, asProgram(inOrder(y.pages(1, 0), calling(func() error { return err503 }))), dueOn(2))
 	cursor, _ := got.World.Lock("job")[lockkit.AttrCursor].(*types.AttributeValueMemberM)

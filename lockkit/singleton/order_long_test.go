@@ -23,7 +23,7 @@ import (
 // waitsLong has the longest timeout of Lambda Managed Instances.
 var waitsLong = job.Spec{Name: spec.Name, Policy: job.Wait, Lease: 2 * time.Minute, Timeout: 90 * time.Minute, WorkTime: 20 * time.Minute}
 
-// waiting returns the number of runs that the lock lists. Every release reads the list in this way.
+// waiting returns the number of runs that the lock lists.
 func (w *world) waiting() int {
 	w.Helper()
 	state, err := control.New(w.process("operator").locks).Look(w.Context(), spec.Name)

@@ -54,7 +54,7 @@ type Cursor struct {
 	// Skips counts the consecutive skipped items, and BeforeSkips is After before the first of them.
 	Skips       int
 	BeforeSkips string
-	// SkippedOnly is set in a retry of skipped items, so that earlier releases reject the cursor.
+	// SkippedOnly is set in a retry of skipped items, which handles no other item.
 	SkippedOnly bool
 }
 

@@ -73,8 +73,5 @@ func TestBlamesDistinguishesSimilarKeys(t *testing.T) {
 		if itemloop.Blames(recorded, other) {
 			t.Errorf("%q blames %s", recorded, other)
 		}
-		if !strings.HasSuffix(recorded, itemloop.Blame(failed)) {
-			t.Errorf("earlier releases cannot read %q", recorded)
-		}
 	}
 }

@@ -71,7 +71,7 @@ func Blame(key string) string {
 }
 
 // ExactBlame is like [Blame], but a hash precedes a shortened key, because keys such as paths can differ only in
-// the middle. The text still ends like that of Blame, so [Blames] of earlier releases accepts it.
+// the middle. The text is stored, so it must not change.
 func ExactBlame(key string) string {
 	blame := Blame(key)
 	if strings.Contains(blame, Quote(key)) { // the key is whole

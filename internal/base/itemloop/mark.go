@@ -53,7 +53,6 @@ const CalledAgain = "the loop restarted after: "
 func WasCalledAgain(text string) bool { return strings.Contains(text, CalledAgain) }
 
 // CalledAfterYield is the text of the ignored error of a handler that called its loop again after a yield.
-// Earlier observers and commands know only [CalledAgain] and quote the rest, so the text includes the remedy.
 // It is stored, so it must not change.
 const CalledAfterYield = CalledAgain + "a yield; finished pages may be cleared, so first deploy without the retry"
 

@@ -89,7 +89,7 @@ func (p *logPrinter) printWarnings(r singleton.Result, response *lambda.Result) 
 }
 
 // repeats reports whether a log line only repeats the response. It masks both errors, because a
-// response is exact, and whether the log is masked depends on the function's version of the library.
+// response is exact, and the function masks its log with its own variables.
 func repeats(raw string, line logline.Line, response lambda.Result) bool {
 	switch result := line.Result; {
 	case response.FunctionError == "":

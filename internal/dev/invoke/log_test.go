@@ -9,9 +9,8 @@ import (
 
 func TestLogOmitsMaskedCopyOfResponse(t *testing.T) {
 	for name, fields := range map[string]string{
-		"error":         `"error":"dial redis://:***@cache"`,
-		"panic":         `"error":"panic: dial redis://:***@cache","stack":"main.go:1"`,
-		"older library": `"error":"dial redis://:hunter2@cache"`,
+		"error": `"error":"dial redis://:***@cache"`,
+		"panic": `"error":"panic: dial redis://:***@cache","stack":"main.go:1"`,
 	} {
 		var out strings.Builder
 		p := logPrinter{out: &out, pending: map[string][]string{}}

@@ -1,7 +1,7 @@
 // Package stored supports the format tests, which compare each stored record with a literal. Those
 // tests are in files named format_test.go, and their names start with TestStoredFormat.
 //
-// Other releases read and write the same records. You may add a field to a literal, but never rename
+// Every later release must read the same records. You may add a field to a literal, but never rename
 // one or change its value. The literals are not golden files, so that -update cannot accept a rename.
 package stored
 
@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-const remedy = "other releases use the stored format, so restore it"
+const remedy = "existing data has the stored format, so restore it"
 
 // Values checks that each stored string equals the literal that is its key.
 func Values[S ~string](tb testing.TB, byLiteral map[string]S) {

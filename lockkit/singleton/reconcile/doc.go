@@ -56,9 +56,6 @@
 // Each of those items records the last tick that its partition completed. If the job runs a
 // completed tick again, a partition that kept its item does no work.
 //
-// Before you downgrade solotick, finish a partitioned tick or abandon it with `solotick progress
-// --skip`. An old release can fail on that tick, or lose rows.
-//
 // # Jobs that run after other jobs
 //
 // If you abandon an upstream tick with `solotick progress --skip`, both jobs record a [gap]. To fill

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
-
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -166,11 +164,6 @@ func TestOpenTickRejectsRunsWithoutPartitions(t *testing.T) {
 		s.want(scheduled(0), singleton.Continued)
 		time.Sleep(time.Minute)
 		s.want(scheduled(time.Minute), singleton.Continued)
-		// The cursor must have no "data" key, so that releases without partition support reject
-		// it.
-		if cursor := s.Lock(name)[lockkit.AttrCursor].(*types.AttributeValueMemberM); cursor.Value["data"] != nil {
-			t.Error("an earlier release would run the open tick")
-		}
 		for _, c := range []struct {
 			spec job.Spec
 			tick events.Tick

@@ -143,8 +143,7 @@ func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
 	if p.Unfinished().IsZero() {
 		return
 	}
-	// Compare with Granted, because a job built with an earlier release queues ticks without
-	// starting a period.
+	// Compare with Granted, because a stored item can have a queued tick for which no period has started.
 	if c.Began.IsZero() || !c.Granted.Equal(p.Pending) {
 		c.Granted = p.Pending
 		p.startPeriod(now)

@@ -47,11 +47,10 @@ type Cursor struct { //nolint:recvcheck // only decoding takes a pointer
 	Left Undone
 	// Loop is set if a loop stored Data or Open.Inherited. A handler's own Checkpoint can store the same text.
 	Loop bool
-	// Edited is set if an operator has replaced that text. Earlier releases remove Loop instead.
+	// Edited is set if an operator has replaced that text. Earlier releases stored such a cursor without Loop.
 	Edited bool
 
-	// Last is the checkpoint that a mark in Data has replaced, if there was one. The mark stays in Data,
-	// because earlier releases would resume from a checkpoint there.
+	// Last is the checkpoint that a mark in Data has replaced, if there was one.
 	Last  string
 	Lap   Lap
 	Split Split
@@ -79,7 +78,7 @@ func decodeSplit(m lockkit.Item) Split {
 }
 
 // AttrRestart holds the tick whose cursor an operator has cleared, so that the next run has the same tick
-// and idempotency keys. Earlier releases ignore it.
+// and idempotency keys.
 const AttrRestart = "restart"
 
 // Restart returns the tick in [AttrRestart], or zero. The tick may already be completed.
@@ -100,7 +99,7 @@ func (w Wait) End(first time.Time) time.Time {
 	if first.After(w.Asked) {
 		return time.Time{}
 	}
-	if limit := w.Asked.Add(MaxWait); !w.Asked.IsZero() && w.Until.After(limit) { // earlier releases have no limit
+	if limit := w.Asked.Add(MaxWait); !w.Asked.IsZero() && w.Until.After(limit) { // earlier releases stored longer waits
 		return limit
 	}
 	return w.Until
@@ -158,7 +157,7 @@ func (c Cursor) Value() types.AttributeValue {
 
 	if c.IsOpen() {
 		c.encodeOpen(m)
-	} else if c.Final { // older versions must not pass this cursor to the main handler
+	} else if c.Final { // stored with empty data; do not change
 		m[keyCursorData] = attribute.String("")
 		m[keyFinalData] = attribute.String(c.Data)
 	}

@@ -57,11 +57,8 @@ func TestLapFindsEveryCycle(t *testing.T) {
 	})
 }
 
-func TestFinalCursorIsHiddenFromOlderVersions(t *testing.T) {
+func TestFinalCursorRejectsNumericData(t *testing.T) {
 	stored := wire.Cursor{Tick: time.Unix(1e9, 0), Data: "x", Final: true}.Value().(*types.AttributeValueMemberM)
-	if got := stored.Value["data"].(*types.AttributeValueMemberS).Value; got != "" {
-		t.Errorf("data = %q, want an empty string", got)
-	}
 	stored.Value["final"] = &types.AttributeValueMemberN{Value: "1"}
 	if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: stored}); err == nil {
 		t.Errorf("got %+v, want an error for a numeric cursor", got)

@@ -9,8 +9,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// Keys of a lap in a cursor. They are not in the cursor's text, because earlier releases reject unknown
-// fields there.
+// Keys of a lap in a cursor.
 const (
 	keyLapPages = "pages" // N; optional
 	keyLapToken = "lap"   // S; present with keyLapPages

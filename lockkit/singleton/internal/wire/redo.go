@@ -9,13 +9,13 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// AttrRedo holds a [RedoList]. An earlier release either ignores it, or can rewrite it without keyFollows.
+// AttrRedo holds a [RedoList].
 const AttrRedo = "redo"
 
 // maxRedo limits the list, because every write of the lock pays for the item's size.
 const maxRedo = 50
 
-// keyFollows is present in an entry with [Target.Follows]. Earlier releases drop it when they change the list.
+// keyFollows is present in an entry with [Target.Follows]. Earlier releases stored entries without it.
 const keyFollows = "follows"
 
 // Target is the tick of a rerun.
