@@ -259,7 +259,7 @@ func (p *Playground) manifest() manifest.Manifest {
 	for _, j := range p.jobs().current {
 		spec := j.Spec
 		name := j.function
-		off := p.inactive(p.jobs(), j) != ""
+		off := p.options.unscheduled(j.Function) != ""
 		accelerated := p.options.Speed > 1 && !off
 		if spec.After != "" {
 			name = ""

@@ -72,7 +72,7 @@ type Job struct {
 	// zero if the default rule applies.
 	AlertAfter time.Duration `json:"alert_after,omitempty"`
 	// Invalid says why the job's settings keep it from running. Only `solotick up` sets it, because
-	// a deployment rejects such settings. Disabled is then also set, for older commands.
+	// a deployment rejects such settings.
 	Invalid string `json:"invalid,omitempty"`
 }
 
