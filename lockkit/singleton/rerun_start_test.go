@@ -115,7 +115,7 @@ func TestRerunOfSameMinute(t *testing.T) {
 				y.deliver(shortJob, singletontest.At(late), y.leavesLoop())
 				y.once(shortJob, forcedOn(2, "r2"), y.pages(1, 0))
 			},
-			outcomes: "out_of_time completed+gap completed+committed", effects: "p0 p0", state: "done 2, gap 2-2, undone 1-2",
+			outcomes: "out_of_time completed+gap completed+committed", effects: "p0 p0", state: "done 2, gap 1-2, undone 1-2",
 		},
 		"keeps the position and the entry of ticks with separate intervals": {
 			play: func(y *story) {

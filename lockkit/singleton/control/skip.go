@@ -47,6 +47,9 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 		undone, gap := seen.splitAtLoop(stored, time.Now())
 		e.set[wire.AttrUndone] = undone.Value()
 		e.set[lockkit.AttrGap] = gap.Value()
+		if gap == (wire.Gap{}) {
+			delete(e.set, lockkit.AttrGap)
+		}
 		e.applied = func(s State) bool { return s.Tick.Equal(tick) && s.undone.Of(seen.CursorTick).Skipped }
 	}
 	if rerun := seen.hasCursor() && !seen.resumesCursor(); !rerun {
@@ -110,6 +113,7 @@ func (s State) keepsFinishedLoop() bool {
 
 // splitAtLoop divides skipped time into the finished loop's interval and the gaps before and after it,
 // because a mark is valid only in its own interval. It returns the new undone and gap attributes.
+// The gap is zero if the loop's interval is all the skipped time.
 func (s State) splitAtLoop(skipped wire.Gap, now time.Time) (wire.UndoneList, wire.Gap) {
 	at := s.cursor
 	loop := wire.Undone{Since: at.Since, Tick: at.Tick, At: now, Ticks: 1, Skipped: true, Cursor: at.Data, Last: at.Last, Resumes: true}
@@ -120,14 +124,12 @@ func (s State) splitAtLoop(skipped wire.Gap, now time.Time) (wire.UndoneList, wi
 		list = list.Add(wire.Undone{Since: skipped.From, Tick: at.Since, At: now, Ticks: 1, Skipped: true})
 	}
 	list = list.Add(loop)
-	switch known := s.ownGap(); {
+	switch {
 	case hasAfter:
 		return list, wire.Gap{From: at.Tick, To: skipped.To}
 	case hasBefore:
 		return list, wire.Gap{From: skipped.From, To: at.Since}
-	case !known.From.IsZero():
-		return list, known
 	default:
-		return list, loop.Gap() // for earlier releases
+		return list, wire.Gap{}
 	}
 }

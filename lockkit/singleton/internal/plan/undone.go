@@ -209,8 +209,8 @@ func (p Plan) storeUndone(add *wire.Addition) {
 	}
 }
 
-// finishesGap reports whether the run finishes the undone tick that the gap attribute repeats. The
-// attribute is rounded to seconds, so it can exceed the rerun's interval.
+// finishesGap reports whether the run finishes the undone tick that the gap attribute repeats, as
+// earlier releases stored it. The attribute is rounded to seconds, so it can exceed the rerun's interval.
 func (p Plan) finishesGap() bool {
 	u := wire.ReadUndone(p.Found).Of(p.Tick)
 	return p.covers() && u.Exists() && reflect.DeepEqual(u.Gap().Value(), p.Found[lockkit.AttrGap])
