@@ -8,9 +8,9 @@ import (
 	"github.com/solotick/solotick/internal/base/errtext"
 )
 
-// Headline says why a job is failing or overdue, for a list of jobs. If a run failed, its error comes first.
+// Headline says why a job is failing, overdue, waiting or unpaused, for a list of jobs. If a run failed, its error comes first.
 func (r Report) Headline() string {
-	cause := cmp.Or(r.Cause, r.Failure, r.EarlyPage())
+	cause := cmp.Or(r.Cause, r.Failure, r.EarlyPage(), r.WaitText(), r.LostPause())
 	run := Worst(r.Lock, r.at).State.Prev
 	if !hasFailed(run) || run.Err == "" {
 		return cause

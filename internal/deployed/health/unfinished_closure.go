@@ -128,10 +128,10 @@ func (r Report) withClosures(all Closures) Report {
 }
 
 // closable reports whether a closure can end the problem of a tick. It is false for a zero tick and for a job
-// without ticks. It is also false for an uncompleted tick of a job that catches up, because the next run would
-// still process that tick.
+// without ticks. It is also false for an uncompleted tick of a job that catches up or waits for its start, because the
+// next run would still process that tick.
 func (r Report) closable(tick time.Time) bool {
-	nextRunCovers := r.job.CatchesUp() && tick.After(r.Lock.Tick)
+	nextRunCovers := (r.job.CatchesUp() || r.WaitsForStart) && tick.After(r.Lock.Tick)
 	return !tick.IsZero() && !r.job.Tickless && !nextRunCovers
 }
 
@@ -183,7 +183,8 @@ func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
 	lastUncompleted := lastMinute.After(r.Lock.Tick)
 	lastIsRecent := c.Last.After(r.retryCutoff())
 	secondUnknown := newest.Before(lastMinute)
-	if lastUncompleted && lastIsRecent && secondUnknown {
+	lastWaited := Waited(r.Lock.Prev) && !r.Lock.Prev.Tick.Before(lastMinute) // Lambda got a success
+	if lastUncompleted && lastIsRecent && secondUnknown && !lastWaited {
 		newest = c.end().Truncate(time.Second)
 	}
 	return newest, newest.After(r.Lock.Tick)

@@ -206,25 +206,30 @@ func (o *Observer) record(ctx context.Context, e events.Envelope) error {
 }
 
 // recordControl stores the time of an operator's action in the job's monitoring state. A resume sets Since, and a
-// skip or a cursor change sets Edited. Any other event, and a job that is not monitored yet, change nothing.
+// skip or a cursor change sets Edited. See also [settlesLostPause]. Any other event, and a job that is not monitored yet, change nothing.
 //
 // A poll cannot find these times, because a pause can start and end between two polls. They keep the ticks of that
 // pause from being overdue, and give a failure after the action a new alert.
 func (o *Observer) recordControl(ctx context.Context, detail events.Detail) error {
 	change, ok := detail.(events.ControlChanged)
-	relevant := []events.Control{events.ControlResume, events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}
-	if !ok || !slices.Contains(relevant, change.Control) {
+	edits := []events.Control{events.ControlSkip, events.ControlSetCursor, events.ControlClearCursor}
+	edited := slices.Contains(edits, change.Control)
+	if !ok || (!edited && !settlesLostPause(change)) {
 		return nil
 	}
 	resumed := change.Control == events.ControlResume
 	// Events can arrive out of order, so both times only move forward.
 	_, err := o.History.UpdateWatched(ctx, change.Job, func(w history.Watched) history.Watched {
+		if settlesLostPause(change) {
+			w = w.WithoutLostPause()
+		}
+
 		switch {
 		case w.Since.IsZero(): // the job is not monitored yet, so leave the state to the first poll
 		case resumed && change.At.After(w.Since):
 			w.Since = change.At
 			w.Paused = false // no longer paused
-		case !resumed && change.At.After(w.Edited):
+		case edited && change.At.After(w.Edited):
 			w.Edited = change.At
 		}
 		return w

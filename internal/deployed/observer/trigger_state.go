@@ -166,6 +166,10 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 		}
 	}
 	return o.History.UpdateWatched(ctx, name, func(stored history.Watched) history.Watched {
+		if _, known := c.known[name]; c.known != nil && !known && p.Lock.Moved != nil {
+			stored = history.Watched{} // the job is back, and another job has had its ticks meanwhile
+		}
+
 		// The trigger went off just now, unless an earlier check has recorded that.
 		offSince := p.at
 		if health.LastSeenDisabled(stored) {

@@ -30,6 +30,8 @@ func BadgeOf(outcome string) Badge {
 		return Badge{Kind: "other", Symbol: "→", Text: text}
 	case o == singleton.Duplicate, o == singleton.Superseded:
 		return Badge{Kind: "other", Symbol: "=", Text: text}
+	case o == singleton.NoStart:
+		return Badge{Kind: "other", Symbol: "…", Text: text}
 	case o == singleton.Paused:
 		return Badge{Kind: "other", Symbol: "Ⅱ", Text: text}
 	default:
@@ -51,6 +53,10 @@ func HealthOf(level health.Level, r health.Report) Health {
 	case level <= health.Failing:
 		h.Kind = "failed"
 		h.Symbol = "✕"
+		h.Why = r.Headline()
+	case level == health.Unstarted, level == health.Unpaused:
+		h.Kind = "warning"
+		h.Symbol = "!"
 		h.Why = r.Headline()
 	case level.Unhealthy():
 		h.Kind = "warning"

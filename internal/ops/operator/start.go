@@ -1,0 +1,26 @@
+package operator
+
+import (
+	"context"
+
+	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/deployed/records"
+)
+
+// Start reads where a job's work should start.
+func (c *Client) Start(ctx context.Context, j catalog.Job) (health.Start, error) {
+	report, err := c.Report(ctx, j)
+	if err != nil {
+		return health.Start{}, err
+	}
+	return c.StartOf(ctx, report)
+}
+
+// StartOf is like [Client.Start], for a job that the caller has assessed.
+func (c *Client) StartOf(ctx context.Context, report health.Report) (health.Start, error) {
+	downstream := func(j catalog.Job) []catalog.Job { return c.DownstreamJobs(ctx, j) }
+	reader := records.StartReader{Look: c.Look, History: c.History, Downstream: downstream, Now: c.Now()}
+	start, err := reader.Read(ctx, report)
+	return start, c.ExplainHistory(err)
+}
