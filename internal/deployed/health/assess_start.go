@@ -18,7 +18,8 @@ const startGrace = time.Hour
 // WaitsForStart reports whether a job needs an operator to state its start. It is false if a later run has crashed,
 // because that job is failing.
 func WaitsForStart(lock control.State, now time.Time) bool {
-	return lock.WaitsForStart() && !LeaseExpired(lock, now)
+	rejectedByRelease23 := !lock.HasStart() && Waited(lock.Prev) && lock.NoStart.First.IsZero()
+	return (lock.WaitsForStart() || rejectedByRelease23) && !LeaseExpired(lock, now)
 }
 
 // Waited reports whether a run ended because its job had no start. Release 23 recorded such a run as failed.

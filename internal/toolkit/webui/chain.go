@@ -36,6 +36,8 @@ func statusOf(r health.Report) string {
 		return "paused"
 	case r.Phase == phase.Stopped:
 		return "stopped by " + r.Lock.Chain.StoppedBy
+	case r.WaitsForStart:
+		return "waiting for the job's start"
 	case !r.Overdue.IsZero():
 		return "overdue"
 	case r.Failure != "":
