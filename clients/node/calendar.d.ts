@@ -27,6 +27,9 @@ declare class Calendar {
      * The unit determines the form of a key: 2026-10-25T01, 2026-10-25, 2026-W43 (an ISO week), 2026-10
      * or 2026-Q4. first is the key of the first period to process.
      *
+     * A new job starts at first without an operator, if its first tick comes before that period ends, or on
+     * time within a day after it. Otherwise the job may be a renamed one, and waits for a start; see Run.since.
+     *
      * timeZone is "UTC", or an IANA name with a slash, such as "Europe/Berlin". Hours require "UTC".
      *
      * The methods validate these values, because only a run's error appears in an alert.
@@ -59,7 +62,8 @@ declare class Calendar {
      * the time zone skips has no period.
      *
      * It throws a RangeError if the calendar is invalid, if the run has no tick, or if there are more than
-     * 100,000 periods.
+     * 100,000 periods. It also does so in a forced rerun of a tick from before the first period's end, which
+     * would do nothing. It throws a RunError if the job must wait for a start.
      * @param {Run} run
      * @returns {Period[]}
      */

@@ -4,6 +4,7 @@
 // milliseconds. UTC has no clock changes, so every such time exists once.
 "use strict";
 
+const { askForStart, startOf } = require("./start.js");
 const { show } = require("./writes.js");
 
 /** @import { Run } from "./run.js" */
@@ -24,6 +25,7 @@ const day = 24 * hour;
 const week = 7 * day;
 
 const maxPeriods = 100_000; // in one run
+const allowance = day; // after its first period, a job without progress counts as new for this long
 const maxOffset = day; // exceeds every zone's distance from UTC
 const exampleKeys = { hour: "2026-10-25T01", day: "2026-10-25", week: "2026-W43", month: "2026-10", quarter: "2026-Q4" };
 const longest = { hour, day, week, month: 31 * day, quarter: 92 * day };
@@ -44,6 +46,9 @@ class Calendar {
   /**
    * The unit determines the form of a key: 2026-10-25T01, 2026-10-25, 2026-W43 (an ISO week), 2026-10
    * or 2026-Q4. first is the key of the first period to process.
+   *
+   * A new job starts at first without an operator, if its first tick comes before that period ends, or on
+   * time within a day after it. Otherwise the job may be a renamed one, and waits for a start; see Run.since.
    *
    * timeZone is "UTC", or an IANA name with a slash, such as "Europe/Berlin". Hours require "UTC".
    *
@@ -95,7 +100,8 @@ class Calendar {
    * the time zone skips has no period.
    *
    * It throws a RangeError if the calendar is invalid, if the run has no tick, or if there are more than
-   * 100,000 periods.
+   * 100,000 periods. It also does so in a forced rerun of a tick from before the first period's end, which
+   * would do nothing. It throws a RunError if the job must wait for a start.
    * @param {Run} run
    * @returns {Period[]}
    */
@@ -104,7 +110,7 @@ class Calendar {
     const { first, offset } = this.#parse();
     if (!run.tick) throw new RangeError("a calendar needs a tick: use --tick now, or a trigger that sends the scheduled time");
     const tick = run.tick.getTime();
-    const since = run.since?.getTime() ?? -Infinity;
+    const since = this.#since(run, tick, first, offset);
     if (Number.isNaN(tick) || Number.isNaN(since)) throw new RangeError("invalid Date: check the tick and since of the FakeRun");
 
     // Earlier periods ended before the interval, in any zone.
@@ -113,7 +119,7 @@ class Calendar {
     const periods = [];
     let start = firstMoment(date, offset);
     while (periods.length <= maxPeriods) {
-      const next = truncate(unit, date + longest[unit]);
+      const next = following(unit, date);
       const end = firstMoment(next, offset);
       if (end > tick) return periods;
 
@@ -122,6 +128,29 @@ class Calendar {
       start = end;
     }
     throw new RangeError(`more than ${maxPeriods} periods have ended, from ${quote(periods[0]?.key)}: set the calendar's first ${unit} to a later one`);
+  }
+
+  /**
+   * Returns the time after which a run's periods end. It asks for the start only if the first period cannot serve as one.
+   * @param {Run} run @param {number} tick @param {number} first @param {(instant: number) => number} offset
+   */
+  #since(run, tick, first, offset) {
+    const unit = this.#unit;
+    const facts = startOf(run);
+    const secondDate = following(unit, first);
+    const start = firstMoment(first, offset);
+    const end = firstMoment(secondDate, offset);
+
+    if (tick < end) {
+      if (!facts.wholeRerun) return start;
+      throw new RangeError(`the rerun would do nothing, because its tick is before the end of the first ${unit}, ${this.#first}: set an earlier first`);
+    }
+
+    const isNew = facts.state === "unknown" || facts.state === "assumed";
+    const onTime = facts.fresh && tick - end < allowance && tick < firstMoment(following(unit, secondDate), offset);
+    if (isNew && onTime) return start;
+    if (facts.state === "unknown") askForStart(facts, new Date(start));
+    return run.since?.getTime() ?? -Infinity;
   }
 
   /** Validates the calendar, and returns the first period's date and the time zone's offset function. */
@@ -192,6 +221,14 @@ function truncate(unit, local) {
   if (unit === "week") return midnight(year, month, time.getUTCDate() - (time.getUTCDay() + 6) % 7);
   if (unit === "month") return midnight(year, month, 1);
   return midnight(year, month - (month - 1) % 3, 1);
+}
+
+/**
+ * Returns the date of the following period.
+ * @param {Unit} unit @param {number} date
+ */
+function following(unit, date) {
+  return truncate(unit, date + longest[unit]);
 }
 
 /**

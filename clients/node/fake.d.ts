@@ -1,5 +1,5 @@
 export { FakeRun };
-import { encode, override, Run, RunError } from "./run.js";
+import { encode, override, Run } from "./run.js";
 import type { Functions, Info, Start } from "./run.js";
 import type { Write } from "./writes.js";
 /**
@@ -11,6 +11,7 @@ import type { Write } from "./writes.js";
  *
  * It records requests instead of sending them, rejects invalid requests, and warns of common
  * mistakes. It does not evaluate expressions. To test crashes, use `solotick invoke`.
+ * Its start is never unknown: without since, the interval has no lower bound.
  *
  * After an error or RetryAfter, resume the loop in another call of `during`. The wrapper resumes only
  * in the next run, so a handler must not retry its loop.

@@ -2,7 +2,8 @@
 "use strict";
 
 const { warnIfResultDropped } = require("./dropped.js");
-const { encode, override, Run, RunError } = require("./run.js");
+const { RunError } = require("./errors.js");
+const { encode, override, Run } = require("./run.js");
 const { problems, show } = require("./writes.js");
 
 /** @import { Functions, Info, Start } from "./run.js" */
@@ -31,6 +32,7 @@ class Wait extends Yield {}
  *
  * It records requests instead of sending them, rejects invalid requests, and warns of common
  * mistakes. It does not evaluate expressions. To test crashes, use `solotick invoke`.
+ * Its start is never unknown: without since, the interval has no lower bound.
  *
  * After an error or RetryAfter, resume the loop in another call of `during`. The wrapper resumes only
  * in the next run, so a handler must not retry its loop.

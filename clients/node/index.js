@@ -14,8 +14,9 @@
 "use strict";
 
 const { Calendar } = require("./calendar.js");
+const { RetryAfter, RunError, Skip } = require("./errors.js");
 const { FakeRun } = require("./fake.js");
-const { current, RetryAfter, Run, RunError, Skip } = require("./run.js");
+const { current, Run } = require("./run.js");
 const { marshal } = require("./writes.js");
 
 /** @typedef {import("./calendar.js").Period} Period */

@@ -1,10 +1,7 @@
 export { current };
 export { encode };
 export { override };
-export { RetryAfter };
 export { Run };
-export { RunError };
-export { Skip };
 import type { Write } from "./writes.js";
 export type Page<T, Next> = readonly [readonly T[], Next] | Promise<readonly [readonly T[], Next]>;
 export type Loop<T> = {
@@ -54,27 +51,6 @@ export type Start = {
     Partitioned?: boolean;
 };
 export type Functions = Record<string, (call: any) => Promise<any>>;
-/** A rejected request. The code is DynamoDB's, or one such as LeaseLost, NoRun or WrapperTooOld. */
-declare class RunError extends Error {
-    code: string;
-    /** @param {string} code @param {string} message @param {{cause?: unknown}} [options] */
-    constructor(code: string, message: string, options?: {
-        cause?: unknown;
-    });
-}
-/**
- * Throw new Skip(reason) in a loop's handle function if the item can never succeed. Do not skip an
- * error that can affect every item, such as an expired credential.
- */
-declare class Skip extends Error {
-    name: string;
-}
-/** Throw it in a loop's page, list or handle function to be called again after a delay. */
-declare class RetryAfter extends Error {
-    seconds: number;
-    /** @param {number} seconds a delay over 30 seconds requires finishWithin in the job's settings */
-    constructor(seconds: number);
-}
 /** @type {{run?: Run}} The FakeRun that is in use. */
 declare const override: {
     run?: Run;
@@ -91,7 +67,14 @@ declare class Run {
     #private;
     /** The scheduled time, or null in a manual run without a tick. */
     tick: Date | null;
-    /** The start of the interval: usually the last completed tick. */
+    /**
+     * The start of the interval: usually the last completed tick. It is null without a tick, or without a lower bound.
+     *
+     * A deployed job's start is unknown until it completes a tick, or an operator states the start. Reading an
+     * unknown start throws a RunError with the code NoStart, and ends the run even if the handler catches the
+     * error. The job then waits for its start, so do not read since only to log it. `JSON.stringify(run)` and
+     * `{ ...run }` read it too, but `console.log(run)` does not.
+     */
     since: Date | null;
     /**
      * The checkpoint that this run resumes from. It is null only if the work starts from the beginning.

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 const upScript = "solotick up --listen 127.0.0.1:0 --off Job -- sh script"
@@ -30,7 +32,7 @@ func TestResumedCursorGetsTheEventOfItsTick(t *testing.T) {
 const run = process.env.SOLOTICK_RUN;
 export async function handler(event) {
   const first = !existsSync("pages");
-  const { cursor } = await (await fetch(run + "/run")).json();
+  const { cursor } = await (await fetch(run + "/run?since=optional")).json();
   for (let page = Number(cursor ?? 0) + 1; page <= 3; page++) {
     appendFileSync("pages", event.time.slice(8, 10) + "/" + page + " ");
     await fetch(run + "/checkpoint/" + page, { method: "POST", body: "{}" });
@@ -58,7 +60,7 @@ func TestExecFailsAfterIgnoredRejection(t *testing.T) {
 	}
 }
 
-func TestWrapperRejectsFirstRunAfterDate(t *testing.T) {
+func TestWrapperWaitsForStartAfterDate(t *testing.T) {
 	t.Parallel()
 	for _, spec := range []string{`{"name": "mail-digest"}`, `{"finishWithin": "1h"}`} {
 		for date, want := range map[string]bool{"2025-01-01": true, "2999-01-01": false} {
@@ -66,8 +68,8 @@ func TestWrapperRejectsFirstRunAfterDate(t *testing.T) {
 
 			result := f.Invoke(`{"tick": "2025-01-01T02:00:00Z"}`)
 
-			if rejected := strings.Contains(result.ErrorMessage, "set a later SOLOTICK_FIRST_RUN_BY"); rejected != want {
-				t.Errorf("%s by %s: got %s, want a rejection: %t", spec, date, result.Payload, want)
+			if waits := strings.Contains(string(result.Payload), string(singleton.NoStart)); waits != want {
+				t.Errorf("%s by %s: got %s, want a waiting run: %t", spec, date, result.Payload, want)
 			}
 		}
 	}

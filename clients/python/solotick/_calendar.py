@@ -15,6 +15,7 @@ from typing import Literal, NamedTuple
 from ._run import Run
 
 _MAX_PERIODS = 100_000  # in one run
+_ALLOWANCE = timedelta(days=1)  # after its first period, a job without progress counts as new for this long
 _MAX_OFFSET = timedelta(days=1)  # exceeds every zone's distance from UTC
 _EXAMPLE_KEYS = {"hour": "2026-10-25T01", "day": "2026-10-25", "week": "2026-W43", "month": "2026-10", "quarter": "2026-Q4"}
 _ANY_KEY = r"(\d{4})-[WQ]?(\d\d?)(?:-(\d\d)(?:T(\d\d))?)?"
@@ -40,6 +41,9 @@ class Calendar:
 
     The unit determines the form of a key: 2026-10-25T01, 2026-10-25, 2026-W43 (an ISO week), 2026-10
     or 2026-Q4. first is the key of the first period to process.
+
+    A new job starts at first without an operator, if its first tick comes before that period ends, or on
+    time within a day after it. Otherwise the job may be a renamed one, and waits for a start; see Run.since.
 
     time_zone is "UTC", or an IANA name with a slash, such as "Europe/Berlin". Hours require "UTC". For
     any other zone, bundle the tzdata package, in case the runtime has no time zone data.
@@ -83,18 +87,24 @@ class Calendar:
         that the time zone skips has no period.
 
         Raises ValueError if the calendar is invalid, if the run has no tick, or if there are more than
-        100,000 periods."""
+        100,000 periods. It also does so in a forced rerun of a tick from before the first period's end,
+        which would do nothing. Raises RunError if the job must wait for a start."""
         date, zone = self._parse()
         if run.tick is None:
             raise ValueError("a calendar needs a tick: use --tick now, or a trigger that sends the scheduled time")
-        for time in (run.tick, run.since):
-            if time and not time.tzinfo:  # only from a FakeRun
-                raise ValueError(f"invalid time {time}: a run's tick and since must have a tzinfo")
+        _check_zone(run.tick)
 
-        if date > run.tick + _MAX_OFFSET:  # the periods of the year 9999 would overflow
+        if _is_before_end(run.tick, self._unit, date, zone):
+            if run._whole_rerun:
+                raise ValueError(
+                    f"the rerun would do nothing, because its tick is before the end of the first {self._unit}, {self._first}: set an earlier first"
+                )
             return []
-        if run.since:
-            recent = _truncate(self._unit, run.since.astimezone(timezone.utc) - _MAX_OFFSET)
+
+        since = self._since(run, run.tick, date, zone)
+        if since:
+            _check_zone(since)
+            recent = _truncate(self._unit, since.astimezone(timezone.utc) - _MAX_OFFSET)
             date = max(date, recent)  # earlier periods ended before the interval, in any zone
         if date.year == 1:  # its first moment could overflow
             raise ValueError(f"cannot list periods from {_quote(self._first)}: set the calendar's first {self._unit} to a later one")
@@ -107,13 +117,24 @@ class Calendar:
             if end > run.tick:
                 return periods
 
-            if end > start and (run.since is None or end > run.since):
+            if end > start and (since is None or end > since):
                 periods.append(Period(_key(self._unit, date), start, end))
             date = following
             start = end
         raise ValueError(
             f"more than {_MAX_PERIODS} periods have ended, from {_quote(periods[0].key)}: set the calendar's first {self._unit} to a later one"
         )
+
+    def _since(self, run: Run, tick: datetime, first: datetime, zone: tzinfo) -> datetime | None:
+        """Returns the lower bound of a run after the first period. It asks for the start only if that period cannot serve as one."""
+        second = _next(self._unit, first)
+        on_time = run._fresh and _is_before_end(tick, self._unit, second, zone) and tick - _first_moment(second, zone) < _ALLOWANCE
+
+        if run._start != "known" and on_time:
+            return None
+        if run._start == "unknown":
+            run._ask_for_start(_first_moment(first, zone) if first.year > 1 else None)  # an earlier moment could overflow
+        return run.since
 
     def _parse(self) -> tuple[datetime, tzinfo]:
         """Validates the calendar, and returns the first period's date and the time zone."""
@@ -133,6 +154,18 @@ class Calendar:
 
 def _quote(value: object) -> str:
     return json.dumps(value) if isinstance(value, str) else repr(value)
+
+
+def _check_zone(time: datetime) -> None:
+    if not time.tzinfo:  # only from a FakeRun
+        raise ValueError(f"invalid time {time}: a run's tick and since must have a tzinfo")
+
+
+def _is_before_end(time: datetime, unit: str, date: datetime, zone: tzinfo) -> bool:
+    """Reports whether the period of a date ends after a time."""
+    if abs(time - date) > timedelta(days=366):  # the periods of the years 1 and 9999 could overflow
+        return time < date
+    return time < _first_moment(_next(unit, date), zone)
 
 
 def _parse_key(unit: str, key: object) -> datetime | None:

@@ -42,6 +42,7 @@ class FakeRun(Run):
 
     It records requests instead of sending them, rejects invalid requests, and warns of common
     mistakes. It does not evaluate expressions. Another with statement is the tick's next run.
+    Its start is never unknown: without since, the interval has no lower bound.
 
     yield_after=N makes a loop return False after N pages or items, as at a deadline. RetryAfter
     does so too. After an exception or RetryAfter, resume the loop in another with statement. The
@@ -60,6 +61,8 @@ class FakeRun(Run):
     ) -> None:
         if yield_after is not None and yield_after < 1:
             raise ValueError(f"invalid yield_after {yield_after}: must be at least 1")
+        self._start = "known"
+        self._fresh = self._whole_rerun = False
         self.tick = tick
         self.since = since
         self.cursor = cursor

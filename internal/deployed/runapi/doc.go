@@ -17,6 +17,13 @@
 // does a request for an unknown route, a loop that fails or does not end, and a second loop. A
 // finished loop does not complete the tick: the handler's success or a commit does.
 //
+// # Unknown starts
+//
+// GET /run asks for the run's interval, like [singleton.Run.Interval], unless it has ?since=optional.
+// The clients send that parameter, and ask later if the handler reads the start. They then write a notice
+// to a pipe that the child has inherited. The server reads the pipe before each request and at the end
+// of the run, so nothing that follows the write can complete the tick.
+//
 // # AWS SDKs
 //
 // Any AWS SDK can use the base URL as its DynamoDB endpoint. The /commit and

@@ -10,58 +10,7 @@ import (
 	"io"
 	"sync"
 	"time"
-
-	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/lockkit/singleton"
 )
-
-// runInfo is the response to GET /run. Absent values are null.
-type runInfo struct {
-	Tick       *time.Time `json:"tick"`
-	Since      *time.Time `json:"since"`
-	Cursor     *string    `json:"cursor"`
-	CursorTick *time.Time `json:"cursor_tick"`
-	Attempt    int        `json:"attempt"` // zero if unknown
-	Token      int64      `json:"token"`
-	Partition  int        `json:"partition"`
-	Partitions int        `json:"partitions"`
-	Final      bool       `json:"final"`
-	// Held is the lease condition check, for use in the client's own TransactItems.
-	Held transactItem `json:"held"`
-}
-
-func newRunInfo(run *singleton.Run) *runInfo {
-	known := func(t time.Time) *time.Time {
-		if t.IsZero() {
-			return nil
-		}
-		return &t
-	}
-	f := &runInfo{
-		Tick: known(run.Tick), Since: known(run.CalendarFacts().Since), CursorTick: known(run.CursorTick),
-		Attempt: run.Attempt, Token: run.Token(), Held: held(run),
-		Partition: run.Partition, Partitions: run.Partitions, Final: run.Final,
-	}
-	if run.Cursor != "" {
-		f.Cursor = &run.Cursor
-	}
-	return f
-}
-
-// info answers GET /run. After a failed loop, the cursor is the newest checkpoint. A retried handler would
-// otherwise see no cursor, and clear the pages that the next run skips.
-func (s *activeRun) info() *runInfo {
-	info := newRunInfo(s.run)
-	if !s.loop.failed.Load() || info.Tick == nil { // a run without a tick stores no cursor
-		return info
-	}
-
-	if cursor := itemloop.NewestCheckpoint(s.ctx); cursor != "" {
-		info.Cursor = &cursor
-		info.CursorTick = info.Tick
-	}
-	return info
-}
 
 // writes is the request body of a commit, checkpoint or TransactWriteItems call.
 type writes struct {
@@ -79,11 +28,13 @@ type ignored struct {
 	ReturnItemCollectionMetrics string `json:",omitempty"`
 }
 
-// serve handles a run API request and returns the response.
+// serve handles a POST request and returns the response.
 func (s *activeRun) serve(operation, cursor string, body []byte) (any, error) {
+	if err := s.failed(); err != nil {
+		return nil, err
+	}
+
 	switch operation {
-	case "run":
-		return s.info(), nil
 	case "yield":
 		return struct{}{}, s.yield(cursor, body)
 	case "loop":

@@ -1,6 +1,7 @@
 package runapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -60,6 +61,7 @@ type Server struct {
 	serving     sync.WaitGroup
 	slots       chan struct{}    // one element for each request in flight
 	connections *connectionLimit // nil if connections are unlimited
+	pipe        *pipe
 
 	bypass    atomic.Bool
 	fenceUsed atomic.Bool
@@ -70,6 +72,8 @@ type Server struct {
 
 // Listen starts a server on a free port of 127.0.0.1. The server allows only reads until
 // [Server.Serve] is called. Canceling ctx does not stop it: call [Server.Close].
+//
+// Start the job's process afterward, so that it inherits the server's pipe.
 func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	if cfg.Client == nil {
 		return nil, errors.New("runapi: Config.Client is nil: pass the lock's DynamoDB client")
@@ -89,6 +93,11 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		cfg: cfg, upstream: &upstream{cfg.Client.Options()}, path: path, url: "http://" + listener.Addr().String() + path,
 		slots: make(chan struct{}, maxRequests),
 	}
+	s.pipe, err = openPipe(s.receive) //nolint:contextcheck // a line belongs to the run in progress
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("runapi: open a pipe: %w", err), listener.Close())
+	}
+
 	s.server = &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	if cfg.MaxConnections > 0 {
 		s.connections = newConnectionLimit(listener, cfg.MaxConnections)
@@ -103,7 +112,7 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 func (s *Server) Close() error {
 	err := s.server.Close()
 	s.serving.Wait()
-	return err
+	return errors.Join(err, s.pipe.close())
 }
 
 // activeRun holds the server's state for the run in progress.
@@ -113,6 +122,8 @@ type activeRun struct {
 	calls  sync.WaitGroup
 	tokens tokens
 	fenced atomic.Int64 // DynamoDB requests that reached the fence
+
+	failure atomic.Pointer[error] // set if a notice in the pipe has failed the run
 
 	retries    retries
 	leaseCheck *sharedCheck // for exempt writes
@@ -129,7 +140,7 @@ type activeRun struct {
 //
 // The end function returns an error if the server rejected a commit, checkpoint, yield or
 // unknown route, and no later request corrected it. It also returns an error if a loop failed or did
-// not end. The caller must then fail the run.
+// not end, or if a notice in the pipe has failed the run. The caller must then fail the run.
 func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() error) {
 	ctx, cancelRequests := context.WithCancel(context.WithoutCancel(runCtx))
 	loopCtx, cancelLoop := context.WithCancel(runCtx)
@@ -138,10 +149,12 @@ func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() e
 		cancelLoop()
 	}
 	current := &activeRun{run: run, ctx: ctx, loopCtx: loopCtx, leaseCheck: newSharedCheck()}
+	s.pipe.flush() // earlier lines do not concern this run
 	s.mu.Lock()
 	s.current = current
 	s.mu.Unlock()
 	return sync.OnceValue(func() error {
+		s.pipe.flush()
 		s.mu.Lock()
 		if s.current == current {
 			s.current = nil
@@ -151,13 +164,19 @@ func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() e
 		current.calls.Wait()
 		s.reportFence(current)
 		cancel()
-		return current.rejections.uncorrected(current.loop.end())
+		return cmp.Or(current.failed(), current.rejections.uncorrected(current.loop.end()))
 	})
 }
 
-// acquireRun returns the current run, or nil between runs. Call the returned function after
-// sending the response.
+// acquireRun returns the run for a request, or nil between runs. If the client has ended the run before
+// the request, the run knows it. Call the returned function after sending the response.
 func (s *Server) acquireRun() (run *activeRun, leave func()) {
+	s.pipe.flush()
+	return s.enterRun()
+}
+
+// enterRun returns the current run, or nil between runs. The run does not end before leave is called.
+func (s *Server) enterRun() (run *activeRun, leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current == nil {
@@ -257,7 +276,12 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, path, cursor s
 		return errNoRun
 	}
 
-	out, err := run.serve(path, cursor, body)
+	var out any
+	if path == "run" {
+		out, err = run.info(r.URL.Query().Get("since"), s.pipe.address)
+	} else {
+		out, err = run.serve(path, cursor, body)
+	}
 	if err != nil {
 		return err
 	}

@@ -275,3 +275,26 @@ func TestWaitingTicksRunInOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainFunctionWaitsForStartWithoutRetry(t *testing.T) {
+	t.Parallel()
+	f := adopted(t, time.Minute, "SOLOTICK_FIRST_RUN_BY=")
+
+	f.MustSucceed(scheduled("a", 1, "read run"), singleton.NoStart) // the handler returns the request's error
+
+	if _, err := f.Service.InvokeAsync("function", []byte(scheduled("a", 2, "read run")), 1); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.Service.Idle(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if letters := f.Service.DeadLetters("function"); len(letters) > 0 {
+		t.Errorf("got the dead letters %v, want none", letters)
+	}
+	if calls := strings.Count(f.Printed(), "handling: read run"); calls != 2 {
+		t.Errorf("the handler ran %d times, want once for each tick", calls)
+	}
+
+	mustEcho(t, f, `{"Records": []}`)
+	mustEcho(t, f, scheduled("a", 3, "")) // a handler that does not ask needs no start
+}

@@ -1,0 +1,94 @@
+//go:build unix
+
+package runapi
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"sync"
+	"syscall"
+)
+
+// pipe receives lines from the job's processes. A line is in the kernel's buffer when its write returns.
+// A call of flush therefore delivers every line that preceded a request, or the handler's response.
+type pipe struct {
+	address *pipeAddress
+	deliver func(line []byte)
+
+	reader   *os.File
+	conn     syscall.RawConn
+	watching sync.WaitGroup
+
+	mu      sync.Mutex // held until a line is delivered, so that flush cannot overtake another goroutine's read
+	partial []byte
+}
+
+// openPipe returns a pipe that calls deliver for each line, one at a time.
+//
+// Every child of this process inherits the write end. [os/exec.Cmd.ExtraFiles] would replace the lowest
+// descriptors, but Lambda passes its log to the runtime in one of those.
+func openPipe(deliver func(line []byte)) (*pipe, error) {
+	var ends [2]int
+	if err := syscall.Pipe(ends[:]); err != nil {
+		return nil, err
+	}
+	read, write := ends[0], ends[1]
+	syscall.CloseOnExec(read)
+
+	var stat syscall.Stat_t
+	err := errors.Join(syscall.SetNonblock(read, true), syscall.Fstat(write, &stat))
+	p := &pipe{
+		address: &pipeAddress{FD: write, Path: fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), write), Inode: strconv.FormatUint(stat.Ino, 10)},
+		deliver: deliver, reader: os.NewFile(uintptr(read), "pipe"), //nolint:gosec // a descriptor is not negative
+	}
+	if err == nil {
+		p.conn, err = p.reader.SyscallConn()
+	}
+	if err != nil {
+		return nil, errors.Join(err, p.close())
+	}
+
+	p.watching.Go(func() {
+		_ = p.conn.Read(func(fd uintptr) (done bool) { // close ends it
+			p.read(fd)
+			return false
+		})
+	})
+	return p, nil
+}
+
+// flush delivers all lines that have been written so far.
+func (p *pipe) flush() {
+	if p != nil {
+		_ = p.conn.Control(p.read) // fails only after close
+	}
+}
+
+// read delivers lines until the pipe is empty. It does not block.
+func (p *pipe) read(fd uintptr) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	var buffer [512]byte
+	for {
+		n, _ := syscall.Read(int(fd), buffer[:]) //nolint:gosec // a descriptor fits in an int
+		if n <= 0 {
+			return
+		}
+
+		lines := bytes.Split(append(p.partial, buffer[:n]...), []byte("\n"))
+		p.partial = lines[len(lines)-1]
+		for _, line := range lines[:len(lines)-1] {
+			p.deliver(line)
+		}
+	}
+}
+
+func (p *pipe) close() error {
+	err := p.reader.Close()
+	p.watching.Wait()
+	return errors.Join(err, syscall.Close(p.address.FD))
+}
