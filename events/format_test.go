@@ -65,5 +65,6 @@ func TestStoredFormatOfDetailValues(t *testing.T) {
 		"pause": events.ControlPause, "resume": events.ControlResume, "stop": events.ControlStop, "release": events.ControlRelease,
 		"run": events.ControlRun, "set_cursor": events.ControlSetCursor, "clear_cursor": events.ControlClearCursor,
 		"skip": events.ControlSkip, "start_from": events.ControlStartFrom, "close": events.ControlClose,
+		"start_at": events.ControlStartAt, "move": events.ControlMove,
 	})
 }

@@ -156,7 +156,9 @@ const (
 	ControlSetCursor   Control = "set_cursor"
 	ControlClearCursor Control = "clear_cursor"
 	ControlSkip        Control = "skip"
-	ControlStartFrom   Control = "start_from"
+	ControlStartFrom   Control = "start_from" // the job has copied another job's progress, up to Tick
+	ControlStartAt     Control = "start_at"   // the job processes only the time after Tick, which no run has completed
+	ControlMove        Control = "move"       // another job takes over the progress, so this job has no start
 
 	// ControlClose ends the reports of unfinished work without running it. The event's Tick is the newest
 	// closed tick.

@@ -10,8 +10,8 @@
 //
 //   - A control applies only to the state that its caller observed. Otherwise it returns
 //     a [ChangedError] (TestGuaranteeControlsRequireObservedState).
-//   - SetCursor, ClearCursor, Skip and StartFrom require a free lock and raise the fencing
-//     token, so they never overlap a run (TestGuaranteeEditsTakeTheLock).
+//   - SetCursor, ClearCursor, Skip, StartAt, StartFrom and MarkMoved require a free lock and raise
+//     the fencing token, so they never overlap a run (TestGuaranteeEditsTakeTheLock).
 //   - A job can be paused before its first run (TestGuaranteePauseBeforeFirstRun).
 //   - A pause does not affect the current lease (TestGuaranteePauseKeepsLease).
 //   - An item that is not a lock is never overwritten (TestGuaranteeForeignItemIsLeftAlone).

@@ -15,7 +15,8 @@ import (
 //
 // Skip stores and returns the gap, which includes any pages that were already written. If the
 // start of the job's first interval is unknown, the returned gap has no start. If that interval
-// was attempted, the stored gap starts in 1970.
+// was attempted, the stored gap starts in 1970. If the job has waited for its start, the gap starts just before
+// the first tick that waited, or with a calendar's first period. The skipped tick is then the job's start.
 //
 // If the cursor's loop has finished, Skip stores that loop's interval as an [Undone] entry instead, so
 // that a forced rerun calls only the code around the loop. Later time is then a separate gap. That does
@@ -40,7 +41,7 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 	e := edit{
 		op:      op,
 		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(tick.UnixMilli()), lockkit.AttrGap: stored.Value()},
-		remove:  []string{lockkit.AttrStart},
+		remove:  []string{lockkit.AttrStart, wire.AttrNoStart, wire.AttrMoved},
 		applied: func(s State) bool { return s.Tick.Equal(tick) && s.Gap != nil && !s.Gap.To.Before(tick) },
 	}
 	if seen.keepsFinishedLoop() {
@@ -68,13 +69,27 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 	if err != nil {
 		return Gap{}, err
 	}
-	return Gap{From: seen.start(), To: tick}, nil
+	return Gap{From: seen.skipStart(tick), To: tick}, nil
+}
+
+// skipStart returns where the time begins that a skip drops. If runs have waited for a start, another job may have
+// done the work before them, so a rerun of the gap must not include that work.
+func (s State) skipStart(tick time.Time) time.Time {
+	first, calendar := s.NoStart.First, s.NoStart.Calendar
+	switch {
+	case s.HasStart() || first.IsZero() || tick.Before(first):
+		return s.start()
+	case !calendar.IsZero() && calendar.Before(first) && s.Moved == nil:
+		return calendar
+	default:
+		return first.Add(-time.Second) // stored gaps have whole seconds
+	}
 }
 
 // skippedUpTo returns the time that no run covers after a skip. The item holds only one gap, so the result
 // includes an adjacent one.
 func (s State) skippedUpTo(tick time.Time) wire.Gap {
-	gap := wire.Gap{From: s.start(), To: tick}
+	gap := wire.Gap{From: s.skipStart(tick), To: tick}
 	if known := s.ownGap(); !known.From.IsZero() && !known.To.Before(gap.From) {
 		gap.From = known.From
 	}
@@ -108,7 +123,7 @@ func (s State) keepsFinishedLoop() bool {
 		return false
 	}
 	inMainHandler := !at.IsOpen() && !at.Final
-	return inMainHandler && at.HasSince && s.upstreamGap.Within(at.Since, at.Tick) == wire.Gap{}
+	return inMainHandler && at.HasSince && s.HasStart() && s.upstreamGap.Within(at.Since, at.Tick) == wire.Gap{}
 }
 
 // splitAtLoop divides skipped time into the finished loop's interval and the gaps before and after it,

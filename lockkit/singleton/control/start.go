@@ -16,8 +16,9 @@ type NoStart struct {
 
 // Moved records that an operator has copied the job's progress to another job.
 type Moved struct {
-	To string    `json:"to"`
-	At time.Time `json:"at,omitzero"`
+	To    string    `json:"to"`              // the other job's lock
+	Stack string    `json:"stack,omitempty"` // the other job's stack, if that job has another table
+	At    time.Time `json:"at,omitzero"`
 }
 
 // HasStart reports whether the job knows where its next interval starts. It does if it has a completed tick or a

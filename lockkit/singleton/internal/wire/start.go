@@ -61,19 +61,22 @@ func (w StartWait) Join(later StartWait) StartWait {
 // Moved records that an operator has copied a lock's progress to another job. The lock keeps its tick, but that
 // tick is not a start, because the other job does the later work.
 type Moved struct {
-	To string // the other job's lock
-	At time.Time
+	To    string // the other job's lock
+	Stack string // the other job's stack, if that job has another table
+	At    time.Time
 }
 
 // Value encodes the record.
 func (m Moved) Value() types.AttributeValue {
-	return &types.AttributeValueMemberM{Value: lockkit.Item{"to": attribute.String(m.To), KeyAt: timeValue(m.At)}}
+	fields := lockkit.Item{"to": attribute.String(m.To), KeyAt: timeValue(m.At)}
+	putText(fields, "stack", m.Stack)
+	return &types.AttributeValueMemberM{Value: fields}
 }
 
 // ReadMoved decodes [AttrMoved]. A malformed value also marks the lock as moved.
 func ReadMoved(item lockkit.Item) (_ Moved, moved bool) {
 	m := mapOf(item[AttrMoved])
-	return Moved{To: text(m["to"]), At: readTime(m[KeyAt])}, item[AttrMoved] != nil
+	return Moved{To: text(m["to"]), Stack: text(m["stack"]), At: readTime(m[KeyAt])}, item[AttrMoved] != nil
 }
 
 // Stated returns the time in [AttrStated], or zero.
