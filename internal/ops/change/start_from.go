@@ -15,71 +15,89 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// StartFrom makes a renamed job continue where the old job stopped. The old job need not be in
+// copyProgress makes a renamed job continue where the old job stopped. The old job need not be in
 // a stack, but its lock must be in the source client's table. Closed work stays closed, and other
 // unfinished work stays listed, or else the result has a warning.
-func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator.Client, oldName string) (Changed, error) {
-	old, err := source.Look(ctx, oldName)
+func copyProgress(ctx context.Context, c *operator.Client, e Edit, source *operator.Client, old control.State) (Changed, error) {
+	name := e.Seen.Job
+	if old.Moved != nil && old.Moved.To == name && e.Seen.HasStart() && !e.Seen.Tick.Before(old.Tick) {
+		return Changed{Job: name, Control: events.ControlStartFrom, Text: fmt.Sprintf("%s already has the progress of %s.", name, old.Job)}, nil
+	}
+	if err := e.checkCopy(ctx, c, source, old); err != nil {
+		return Changed{}, err
+	}
+	m, err := e.planMove(ctx, c, source, old)
 	if err != nil {
 		return Changed{}, err
 	}
-	if old.Tick.IsZero() {
-		return Changed{}, fmt.Errorf("job %s has no completed tick in %s: check the name", show.Quote(oldName), source.TableLabel())
-	}
-	if checked := health.WithoutFutureTick(old, c.Now()); checked.Tick.IsZero() {
-		return Changed{}, fmt.Errorf("job %s has a damaged lock item: %s", show.Quote(oldName), checked.Faults[0])
-	}
-	if old.Job == e.Seen.Job && old.Table == e.Seen.Table {
-		return Changed{}, fmt.Errorf("%s is the job's own lock: --start-from needs the lock that the job had before it was renamed", show.Quote(oldName))
-	}
 
-	effect := fmt.Sprintf("%s will continue after %s, the last completed tick of %s", e.Seen.Job, e.moment(old.Tick), oldName)
-	if !old.PauseInEffect {
-		effect += fmt.Sprintf(". If %s is still deployed, pause it first, or both jobs can do the same work", oldName)
+	effect := fmt.Sprintf("%s will continue after %s, the last completed tick of %s", name, e.moment(old.Tick), old.Job)
+	if old.CursorTick.After(old.Tick) && e.Seen.Cursor != "" && e.Seen.Moved == nil {
+		effect += fmt.Sprintf(". That job's cursor replaces the cursor %s, so the work before that position can run again", show.Quote(e.Seen.Cursor))
 	}
-	// The edit's event wakes the observer, which retries a rejected tick or takes a tick from the upstream jobs.
-	mayHaveWork := health.LongTickUnfinished(e.Seen) || e.Job.Spec.After != ""
-	if mayHaveWork && !e.Seen.PauseInEffect {
-		effect += fmt.Sprintf(". %s can then run immediately, without waiting for its next tick", e.Seen.Job)
-	}
+	effect += e.describeFirstRun(old.Tick, c.Now()) + e.describeMove(m)
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
 
-	current, err := source.Look(ctx, oldName)
+	// The copy comes last, because an interrupted command cannot be repeated after the job has progress.
+	moveWarning, err := e.takeStart(ctx, m)
 	if err != nil {
 		return Changed{}, err
 	}
-	if current.Token != old.Token {
-		return Changed{}, fmt.Errorf("job %s ran again after this command read its progress: pause that job and retry", show.Quote(oldName))
-	}
-
-	// The closures come first, because an interrupted command cannot be repeated after the job has progress.
-	var warnings []string
-	var closuresErr error
-	if mayStartFrom(e.Seen, old) { // after a rejected edit, the closures could hide the job's own work
-		warnings, closuresErr = e.copyClosures(ctx, c, source, old)
-	}
-
+	warnings, closuresErr := e.copyClosures(ctx, c, source, old)
 	if err := c.Controls.StartFrom(ctx, e.Seen, old); err != nil {
-		return Changed{}, c.ExplainUpdate(err)
+		return Changed{}, m.interrupted(c.ExplainUpdate(err))
 	}
 
-	done := recordEdit(ctx, c, e, events.ControlStartFrom, old.Tick, effect, copiedGap(e.Seen.Job, old, c.Now())...)
-	for _, warning := range warnings {
-		done = done.withWarning(warning)
+	done := recordStart(ctx, c, e, events.ControlStartFrom, old.Tick, effect, copiedGap(name, old, c.Now())...)
+	if !m.active {
+		done.Text += fmt.Sprintf(" If you copied from the wrong job, give that job its start back with `%s`", m.restore)
+	}
+	if moveWarning != "" {
+		warnings = append(warnings, moveWarning)
 	}
 	if closuresErr != nil {
-		done = done.withWarning(fmt.Sprintf("the closures of %s were not copied, so reports may advise a rerun of closed work: %v. "+
-			"If that job's history shows that the work was closed, close it again: %s", oldName, closuresErr, e.closeCommands(inheritedGaps(old))))
+		warnings = append(warnings, fmt.Sprintf("the closures of %s were not copied, so reports may advise a rerun of closed work: %v. "+
+			"If that job's history shows that the work was closed, close it again: %s", old.Job, closuresErr, e.closeCommands(inheritedGaps(old))))
+	}
+	for _, warning := range warnings {
+		done = done.withWarning(warning)
 	}
 	return done, nil
 }
 
-// mayStartFrom reports false if a job's progress or a held lock is certain to make the edit fail.
-func mayStartFrom(seen, old control.State) bool {
-	hasProgress := !seen.Tick.IsZero() || seen.Cursor != "" || len(seen.Partitions) > 0
-	return !hasProgress && !seen.Held() && !old.Held()
+// checkCopy rejects a copy before anything is written. After a rejected edit, copied closures could hide the
+// job's own work, and the old job would lack its start.
+func (e Edit) checkCopy(ctx context.Context, c, source *operator.Client, old control.State) error {
+	oldName := show.Quote(old.Job)
+	if old.Tick.IsZero() {
+		return fmt.Errorf("job %s has no completed tick in %s: check the name", oldName, source.TableLabel())
+	}
+	if checked := health.WithoutFutureTick(old, c.Now()); checked.Tick.IsZero() {
+		return fmt.Errorf("job %s has a damaged lock item: %s", oldName, checked.Faults[0])
+	}
+	if old.Job == e.Seen.Job && old.Table == e.Seen.Table {
+		return fmt.Errorf("%s is the job's own lock: --start-from needs the lock that the job had before it was renamed", oldName)
+	}
+
+	start, err := e.readStart(ctx, c)
+	if err != nil {
+		return err
+	}
+	if err := c.Controls.CheckStartFrom(e.Seen, old); err != nil {
+		return err
+	}
+
+	if err := start.CheckCopy(); err != nil {
+		steps := start.StepsFrom(old)
+		if source != c {
+			own := &steps[len(steps)-1]
+			own.Args = append(own.Args, "--from-stack", source.Stack)
+		}
+		return operator.WithSteps(err.Error(), steps, e.FormatCommand)
+	}
+	return nil
 }
 
 // copiedGap returns the event for the gap of an old lock, if it has one. With that event, the history and the

@@ -1,0 +1,142 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/toolkit/when"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// StartFrom gives a job its start. The from argument is the lock of an old job in the source client's table, or
+// else a past time. If the source is another client, it must be a lock.
+func StartFrom(ctx context.Context, c *operator.Client, e Edit, source *operator.Client, from string) (Changed, error) {
+	old, err := source.Look(ctx, from)
+	if err != nil {
+		return Changed{}, err
+	}
+	if old.Exists || source != c {
+		return copyProgress(ctx, c, e, source, old)
+	}
+
+	at, err := when.Parse(from, when.Options{Now: c.Now(), Zone: operator.Zone(e.Job)})
+	if _, ambiguous := errors.AsType[*when.AmbiguousError](err); ambiguous {
+		return Changed{}, err
+	}
+	if err != nil {
+		return Changed{}, fmt.Errorf("%s is neither a time nor a job with a completed tick in %s: check the name, or correct the %w", show.Quote(from), c.TableLabel(), err)
+	}
+	return startAt(ctx, c, e, at.First.UTC().Truncate(time.Millisecond))
+}
+
+// startAt states a time as the job's start.
+func startAt(ctx context.Context, c *operator.Client, e Edit, at time.Time) (Changed, error) {
+	name := e.Seen.Job
+	if earliest := control.EarliestStart(); at.Before(earliest) || at.After(c.Now()) {
+		return Changed{}, fmt.Errorf("invalid start %s: must be between %s and the present. To process all old data, give %s",
+			at.Format(time.RFC3339), earliest.Format(time.DateOnly), earliest.Format(time.RFC3339))
+	}
+	if e.Seen.HasStart() && (at.Equal(e.Seen.Stated) || at.Equal(e.Seen.Tick)) {
+		return Changed{Job: name, Control: events.ControlStartAt, Text: fmt.Sprintf("%s already has the start %s.", name, e.moment(at))}, nil
+	}
+
+	start, err := e.readStart(ctx, c)
+	if err != nil {
+		return Changed{}, err
+	}
+	if err := e.checkTime(start, at); err != nil {
+		return Changed{}, err
+	}
+
+	effect := fmt.Sprintf("%s will process the time after %s, and no earlier time", name, e.moment(at))
+	effect += e.describeFirstRun(at, c.Now())
+	doubts, alternatives := e.doubtsAbout(start, at)
+	if err := e.Confirm(effect + doubts + alternatives + ". You cannot change the start later"); err != nil {
+		return Changed{}, err
+	}
+
+	if err := c.Controls.StartAt(ctx, e.Seen, at); err != nil {
+		return Changed{}, c.ExplainUpdate(err)
+	}
+	return recordStart(ctx, c, e, events.ControlStartAt, at, effect+doubts), nil
+}
+
+// readStart returns the facts that limit the job's start. It fails if the job already has one.
+func (e Edit) readStart(ctx context.Context, c *operator.Client) (health.Start, error) {
+	if name := e.Seen.Job; e.Seen.HasStart() {
+		return health.Start{}, fmt.Errorf("%s already has progress, so its start cannot change. To process earlier time, run `%s`. To drop later time, run `%s`", name,
+			e.FormatCommand("run", name, "--from", "START", "--to", "END", "--force"), e.FormatCommand("progress", name, "--skip", "--tick", "END", "--reason", e.Reason))
+	}
+	return c.Start(ctx, e.Job)
+}
+
+// checkTime rejects a time that would drop, repeat or trigger work. The error has the right commands.
+func (e Edit) checkTime(start health.Start, at time.Time) error {
+	err := start.Check(at)
+	if err == nil {
+		return nil
+	}
+
+	steps := operator.StepsNear(start, at)
+	if waited := e.Seen.NoStart.First; !waited.IsZero() && at.After(waited) {
+		skip := e.FormatCommand("progress", e.Seen.Job, "--skip", "--tick", at.Format(time.RFC3339Nano), "--reason", e.Reason)
+		steps = append(steps, health.Step{Text: fmt.Sprintf("Only if you mean to drop that work, run `%s`", skip)})
+	}
+	return operator.WithSteps(err.Error(), steps, e.FormatCommand)
+}
+
+// describeFirstRun returns further sentences about the work that follows a start, each with its leading period.
+func (e Edit) describeFirstRun(at, now time.Time) (text string) {
+	name, seen := e.Seen.Job, e.Seen
+	if catchUp := e.Job.Spec.CatchUp; catchUp > 0 && now.Sub(at) > catchUp {
+		text += fmt.Sprintf(". Its CatchUp of %s can leave the oldest part as a gap", show.Span(catchUp))
+	}
+
+	// The edit's event wakes the observer, which continues a tick that has waited, or takes a tick from the upstream jobs.
+	hasLaterTick := health.LongTickUnfinished(seen) && seen.LastQueued.After(at)
+	if (hasLaterTick || e.Job.Spec.After != "") && !seen.PauseInEffect {
+		text += fmt.Sprintf(". %s can then run immediately, without waiting for its next tick", name)
+	}
+	return text
+}
+
+// doubtsAbout returns sentences on why a time may be the wrong start, and sentences with the commands to use instead.
+// Each has its leading period.
+func (e Edit) doubtsAbout(start health.Start, at time.Time) (doubts, alternatives string) {
+	instead := func(condition string, steps []health.Step) {
+		var commands []string
+		for _, step := range steps {
+			if step.Args != nil {
+				commands = append(commands, "`"+e.FormatCommand(step.Args...)+"`")
+			}
+		}
+		alternatives += fmt.Sprintf(". %s, run %s instead", condition, strings.Join(commands, " and "))
+	}
+
+	if old := start.Predecessor; old != nil {
+		doubts += fmt.Sprintf(". It may replace %s, which has completed tick %s", old.Job, e.moment(old.Tick))
+		instead("To continue that job's work", start.StepsFrom(*old))
+	}
+	if first := start.Calendar(); !first.IsZero() && at.After(first) && e.Seen.Tick.IsZero() {
+		doubts += fmt.Sprintf(". Its calendar's first period began earlier, at %s, and this start omits every period that had ended by %s", e.moment(first), e.moment(at))
+		if start.Predecessor == nil {
+			instead("If no other job has processed those periods", start.StepsAt(first))
+		}
+	}
+	return doubts, alternatives
+}
+
+// recordStart is like [recordEdit], but names the job's cursor only if the start has dropped it.
+func recordStart(ctx context.Context, c *operator.Client, e Edit, action events.Control, at time.Time, effect string, more ...events.Detail) Changed {
+	if e.Seen.CursorTick.After(at) {
+		e.Seen.Cursor = ""
+	}
+	return recordEdit(ctx, c, e, action, at, effect, more...)
+}
