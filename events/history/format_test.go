@@ -79,16 +79,4 @@ func TestStoredFormatOfWatched(t *testing.T) {
 	if got, err := s.Watched(t.Context(), "j"); err != nil || got != want {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
-	if got, err := s.WatchedSince(t.Context(), "j"); err != nil || !got.Equal(want.Since) {
-		t.Errorf("got %s, %v, want %s", got, err, want.Since)
-	}
-}
-
-// The format test of package health has the record.
-func TestStoredFormatOfMissed(t *testing.T) {
-	table := stored.NewTable(t, stored.Item{"pk": "RUN#j", "sk": "#missed", "event": "#missed", "detail": "old"})
-	if err := storeOf(t, table).UpdateMissed(t.Context(), "j", func(old string) string { return old + ", new" }); err != nil {
-		t.Fatal(err)
-	}
-	table.Want(stored.Item{"pk": "RUN#j", "sk": "#missed", "event": "#missed", "detail": "old, new"})
 }

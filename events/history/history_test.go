@@ -184,10 +184,6 @@ func TestWatchedRoundTrip(t *testing.T) {
 	if w, err := s.Watched(t.Context(), "j"); err != nil || w != (history.Watched{}) {
 		t.Errorf("initial state: %+v, %v", w, err)
 	}
-	since, err := s.WatchedSince(t.Context(), "j") // older observers use this method
-	if w, err2 := s.Watched(t.Context(), "j"); err != nil || err2 != nil || !w.Since.Equal(since) || w.Fingerprint != "" {
-		t.Errorf("%+v, %v, %v, want %s", w, err, err2, since)
-	}
 	want := history.Watched{Fingerprint: "rate(1 day)", Changed: noon, Since: noon.Add(time.Hour), Paused: true}
 	if err := s.Watch(t.Context(), "j", want); err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"github.com/solotick/solotick/internal/repo/stored"
 )
 
-// The record for earlier releases has a subset of these fields.
+// The item #missed has a subset of these fields.
 func TestStoredFormatOfLedger(t *testing.T) {
 	stored.JSON[ledger](t, `{
 		"schedule": "rate(1 hour) ", "rule": true,

@@ -14,7 +14,7 @@ func TestRecordReadsAreConsistent(t *testing.T) {
 		return !bytes.Contains(r.Body, []byte(`"ConsistentRead":true`))
 	}})
 
-	if _, err := s.Ledger(t.Context(), "export", false); err != nil {
+	if _, err := s.Ledger(t.Context(), "export", true); err != nil {
 		t.Error(err)
 	}
 	if _, err := s.Closures(t.Context(), "export"); err != nil {

@@ -31,6 +31,13 @@ func TestStoredFormatOfLedgerItem(t *testing.T) {
 	}
 }
 
+func TestStoredFormatOfMissedItem(t *testing.T) {
+	table := stored.NewTable(t, stored.Item{"pk": "RUN#export", "sk": "#missed", "event": "#missed", "detail": "record"})
+	if got, err := storeOf(t, table).Ledger(t.Context(), "export", true); err != nil || got.EarlierFormat != "record" {
+		t.Errorf("got %+v, %v, want the record", got, err)
+	}
+}
+
 // With another key, an upgrade would list every closed tick as missed again, and advise its rerun.
 func TestStoredFormatOfClosuresItem(t *testing.T) {
 	want := health.Closures{{First: hour(1), Last: hour(1), At: hour(3)}, {First: hour(2), Last: hour(2), At: hour(3)}}

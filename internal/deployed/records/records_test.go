@@ -1,13 +1,11 @@
 package records
 
 import (
-	"fmt"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
@@ -66,77 +64,6 @@ func TestClosuresAreBoundedAndKeepTrigger(t *testing.T) {
 	}
 	if _, found := all.Trigger(); len(all) != maxClosures || !found {
 		t.Errorf("got %d closures; the trigger's is kept: %t", len(all), found)
-	}
-}
-
-// An observer of an earlier release reads and writes only the record of [history.Store.Missed].
-func TestLedgerIsSharedWithEarlierReleases(t *testing.T) {
-	const format = `{"schedule":"cron(0 * * * ? *) ","missed":[{"first":%d,"last":%d,"cause":"failed"}]%s}`
-	s, _ := newStore(t)
-	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "cron(0 * * * ? *)"}, Function: "export" + trigger.LocalAlias})
-	lock := control.State{Exists: true, Tick: hour(9)}
-	w := health.Watched(j, history.Watched{}, lock, hour(0))
-	released := func(first, last int, completed string) string {
-		return fmt.Sprintf(format, hour(first).UnixMilli(), hour(last).UnixMilli(), completed)
-	}
-	wantMissed := func(want int) {
-		t.Helper()
-		in := health.Input{Job: j, Lock: lock, Watched: w, Now: hour(9)}
-		in.Evidence = s.Read(t.Context(), in)
-		must(t, in.Evidence.MissedUnread)
-		if got, _ := health.CountMissed(health.Assess(in).Missed); got != want {
-			t.Errorf("got %d missed ticks, want %d: %+v", got, want, in.Evidence.Ledger)
-		}
-	}
-	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return released(2, 4, "") }))
-	wantMissed(3)
-
-	rerun, _ := health.LedgerEventOf(events.RunEnded{Header: events.Header{Job: "export", Tick: hour(2)}, Forced: true, Marked: true})
-	stored, err := s.Ledger(t.Context(), "export", true)
-	must(t, err)
-	must(t, s.UpdateLedger(t.Context(), "export", stored, func(l health.EncodedLedger) health.EncodedLedger { return rerun.Apply(l, w, health.Records{}, hour(9)) }))
-	want := released(3, 4, fmt.Sprintf(`,"completed":[%d],"copy":true`, hour(2).UnixMilli()))
-	if got, err := s.history.Missed(t.Context(), "export"); got != want || err != nil {
-		t.Errorf("earlier releases read %s (%v), want %s", got, err, want)
-	}
-
-	// After a downgrade, the earlier observer records another rerun.
-	downgraded := released(4, 4, fmt.Sprintf(`,"completed":[%d,%d]`, hour(2).UnixMilli(), hour(3).UnixMilli()))
-	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return downgraded }))
-	wantMissed(1)
-}
-
-// One invocation can complete an overdue tick and the next tick. Two observers then update the ledger concurrently.
-func TestDelayedCopyDoesNotRestoreCompletedTick(t *testing.T) {
-	s, _ := newStore(t)
-	j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "export", Schedule: "cron(0 * * * ? *)"}, Function: "export" + trigger.LocalAlias})
-	lock := control.State{Exists: true, Tick: hour(9)}
-	w := health.Watched(j, history.Watched{}, lock, hour(0))
-	update := func(change func(health.EncodedLedger) health.EncodedLedger) {
-		stored, err := s.Ledger(t.Context(), "export", true)
-		must(t, err)
-		must(t, s.UpdateLedger(t.Context(), "export", stored, change))
-	}
-	complete := func(since, tick int) {
-		run := events.RunEnded{Header: events.Header{Job: "export", Tick: hour(tick)}, Since: hour(since), TickSource: events.KindSchedule, Marked: true}
-		e, _ := health.LedgerEventOf(run)
-		update(func(l health.EncodedLedger) health.EncodedLedger { return e.Apply(l, w, health.Records{}, hour(9)) })
-	}
-	update(func(health.EncodedLedger) health.EncodedLedger {
-		const twoOverdue = `{"missed":[{"first":%d,"last":%d,"cause":"failed","schedule":"cron(0 * * * ? *) "}]}`
-		return health.EncodedLedger{Record: fmt.Sprintf(twoOverdue, hour(7).UnixMilli(), hour(8).UnixMilli())}
-	})
-
-	complete(8, 9)
-	delayed, err := s.history.Missed(t.Context(), "export")
-	must(t, err)
-	complete(6, 8)
-	must(t, s.history.UpdateMissed(t.Context(), "export", func(string) string { return delayed }))
-
-	in := health.Input{Job: j, Lock: lock, Watched: w, Now: hour(9)}
-	in.Evidence = s.Read(t.Context(), in)
-	if got := health.Assess(in).Missed; len(got) != 1 || !got[0].Last.Equal(hour(7)) {
-		t.Errorf("missed ticks = %v, want only 07:00", got)
 	}
 }
 
