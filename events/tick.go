@@ -174,7 +174,7 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 		if !t.Time.IsZero() {
 			form["tick"] = at
 		}
-		if t.Force && !t.retriesSkipped() { // an earlier release would repeat every item
+		if t.Force && !t.retriesSkipped() { // a retry of skipped items implies force
 			form["force"] = true
 		}
 		if !t.Since.IsZero() {

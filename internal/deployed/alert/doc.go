@@ -1,5 +1,5 @@
 // Package alert notifies an SNS topic when a job's health changes. It keeps the last reported
-// state of each job in the lock table, so it needs no per-job AWS resources.
+// state of each job in the lock table.
 //
 // A change is stored after it is published. A crash can repeat a message but does not lose it.
 //

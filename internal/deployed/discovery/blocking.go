@@ -129,7 +129,7 @@ func (j AdoptedJob) Problem() string {
 	}
 	parts = append(parts, f.setupProblems()...)
 	if len(invalidVariables) > 0 || f.badSpec != "" {
-		parts = append(parts, j.unlockedRunsWarning())
+		parts = append(parts, j.eventsWarning())
 	}
 	parts = append(parts, j.triggerProblem())
 	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
@@ -157,12 +157,12 @@ func (j AdoptedJob) invalidVariables() []string {
 	return slices.Compact(names)
 }
 
-// unlockedRunsWarning says which scheduled events run the handler without the lock while the settings
+// eventsWarning says what happens to scheduled events while the settings
 // are invalid, or returns "". There are two cases:
 //
 //   - No trigger takes the job's lock, and the function has an enabled trigger that runs without a lock.
 //   - The job has a constant input, and [trigger.InputsVariable], which lists such inputs, is not a JSON array.
-func (j AdoptedJob) unlockedRunsWarning() string {
+func (j AdoptedJob) eventsWarning() string {
 	f := j.Function
 	if f.Config.CallsStart() { // solotick.Start never runs the handler without the lock
 		return ""
@@ -175,7 +175,7 @@ func (j AdoptedJob) unlockedRunsWarning() string {
 		}
 	}
 	if j.Tickless() && f.Config.Garbled() { // the list of constant inputs is not a JSON array
-		return "its events fail, but an older layer or library runs them without the lock"
+		return "its events fail"
 	}
 	return ""
 }

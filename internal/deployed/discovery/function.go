@@ -43,8 +43,7 @@ type Function struct {
 	Config    trigger.Config
 	Triggers  []Trigger
 
-	AlertAfter     time.Duration // zero unless [overdue.AlertAfterVariable] is valid; see also [VerifyAlertAfter]
-	alertAfterText string
+	AlertAfter time.Duration // zero unless [overdue.AlertAfterVariable] is valid
 
 	Adopted    bool // the function takes locks in the table that `solotick install` created
 	Incomplete bool // the function has the solotick layer but does not start the wrapper
@@ -153,8 +152,7 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 	case err != nil: // it does not fit
 		return "", []Problem{{Code: "input", Text: err.Error(), Warning: true}}
 	case fitted != full: // it fits only with hashes in place of inputs
-		text := "its inputs exceed Lambda's limit for variables, so the suggested " + trigger.InputsVariable +
-			" lists hashes: use the current layer, because an old layer runs those inputs without the lock"
+		text := "its inputs exceed Lambda's limit for variables, so the suggested " + trigger.InputsVariable + " lists hashes"
 		return fitted, []Problem{{Code: "input", Text: text, Warning: true}}
 	}
 	return fitted, nil
@@ -395,4 +393,15 @@ func startsWrapper(runtime string) bool {
 	languages := []string{"nodejs", "python", "java", "dotnet", "ruby"}
 	versionAt := strings.IndexAny(runtime, "0123456789")
 	return versionAt > 0 && slices.Contains(languages, runtime[:versionAt]) && !slices.Contains(unsupported, runtime)
+}
+
+// readAlertAfter sets AlertAfter, or records a warning if the value is invalid.
+func (f *Function) readAlertAfter(text string) {
+	age, err := overdue.ParseAlertAfter(text)
+	if err != nil {
+		f.warn("alerts", err.Error())
+		return
+	}
+
+	f.AlertAfter = age
 }

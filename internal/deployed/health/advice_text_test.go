@@ -7,14 +7,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-func TestAdviceNamesOldLayerForCommitAfterLoop(t *testing.T) {
+func TestAdviceNamesSecondCommit(t *testing.T) {
 	for message, names := range map[string]bool{
 		`RunError: RunRefused: singleton: Commit of job "report": a run can call Commit only once: pass all items in one call`: true,
-		"RunError: WrapperTooOld: the wrapper does not support commit after a loop: upgrade the solotick layer":                true,
-		"ConnectionError: the chat webhook timed out":                                                                          false,
+		"ConnectionError: the chat webhook timed out": false,
 	} {
 		e := Entry{Kind: KindIgnoredError, Ignored: control.IgnoredError{AfterCommit: true, Err: message}, Remedy: Remedy{Action: ForceTick}}
-		if advice := e.Advice().String(); strings.Contains(advice, "too old") != names {
+		if advice := e.Advice().String(); strings.Contains(advice, "called Commit twice") != names {
 			t.Errorf("%s: got the advice %q", message, advice)
 		}
 	}

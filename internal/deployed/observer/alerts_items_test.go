@@ -154,7 +154,7 @@ func TestKeyThatStaysInvalidAlertsDaily(t *testing.T) {
 				}
 			}
 		}
-		want(23*time.Hour, 1, address(0), "solotick run report --tick "+night.Format(time.RFC3339)+" --skipped")
+		want(23*time.Hour, 1, address(0), stackCommand+" run report --tick "+night.Format(time.RFC3339)+" --skipped")
 		want(25*time.Hour, 2, address(0), "12 items were skipped")
 		m.mu.Lock()
 		m.rejected = append(m.rejected, address(1))
@@ -197,7 +197,7 @@ func TestFailingAlertNamesItemThatCrashes(t *testing.T) {
 		until(30 * time.Minute)
 		for _, p := range s.look().Partitions {
 			if at, _ := itemloop.Parse(p.State.Cursor); at.Next == address(5) {
-				command := fmt.Sprint("solotick progress report --skip-item --partition ", p.Index)
+				command := fmt.Sprint(stackCommand+" progress report --skip-item --partition ", p.Index)
 				if alerts := s.alertsSince(0); len(alerts) != 1 || !strings.Contains(alerts[0].text, at.Next) || !strings.Contains(alerts[0].text, command) {
 					s.Errorf("got %#v, want one alert with %s", alerts, command)
 				}

@@ -87,7 +87,7 @@ func TestWorkLeftCausesOneAlertWhoseCommandFinishesIt(t *testing.T) {
 		}
 		inStack(t, fn, func(s *stack) {
 			until(70 * time.Minute)
-			wantOneAlert(s, append(c.words, "completed with work left", `cursor "2"`, "swallowed exception", "solotick run report --tick 2000-01-03T02:00:00Z --force\n")...)
+			wantOneAlert(s, append(c.words, "completed with work left", `cursor "2"`, "swallowed exception", stackCommand+" run report --tick 2000-01-03T02:00:00Z --force\n")...)
 			pages.take()
 			_, err := s.run(events.Tick{Time: night, Source: events.KindManual, Force: true, Rerun: "operator"})
 			s.Must(err)
@@ -208,7 +208,7 @@ func TestDataThatCatchUpDropsCausesOneAlert(t *testing.T) {
 				if len(got) != c.alerts {
 					p.Fatalf("got %v, want %d alerts about CatchUp", p.alertsSince(0), c.alerts)
 				}
-				if c.alerts > 0 && !strings.Contains(got[0].text, "solotick run report --tick 2000-01-03T05:00:00Z --force\n") {
+				if c.alerts > 0 && !strings.Contains(got[0].text, stackCommand+" run report --tick 2000-01-03T05:00:00Z --force\n") {
 					p.Error(got[0].text)
 				}
 			})

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 
@@ -25,16 +24,11 @@ func (p *pager) wantWarning(text string) {
 func TestReportsShowEffectiveAlertAfter(t *testing.T) {
 	const byDefault, byAge = "03:06", "05:00"
 	var cases []pagerCase
-	for name, c := range map[string]struct{ value, observer, warning, page string }{
-		"current observer":         {"2 Hours", "2", "", byAge},
-		"invalid value":            {"90", "2", `invalid SOLOTICK_ALERT_AFTER "90"`, byDefault},
-		"old observer, Go syntax":  {"2h", "true", "", byAge},
-		"old observer, new syntax": {"2 h", "true", "the observer is too old", byDefault},
-		"observer without support": {"2h", "", "the observer is too old", byDefault},
+	for name, c := range map[string]struct{ value, warning, page string }{
+		"valid value":   {"2 Hours", "", byAge},
+		"invalid value": {"90", `invalid SOLOTICK_ALERT_AFTER "90"`, byDefault},
 	} {
 		cases = append(cases, pagerCase{name: name, function: simulation.Function{Variables: alertAfter(c.value)}, run: func(p *pager) {
-			p.Env[installation.ReadsAlertAfterVariable] = c.observer
-			p.RestartObserver()
 			p.DropTicks = true
 			p.expect(63)
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
@@ -410,12 +409,7 @@ func TestAlertAfter(t *testing.T) {
 		{name: "commands show it", function: late, run: func(p *pager) {
 			p.Want(exitOK, "status export", "alert after", "3h")
 			p.Want(exitOK, "why export", "SOLOTICK_ALERT_AFTER makes the job page once", "3h old")
-			if out := p.Want(exitOK, "scan", "export: SOLOTICK_ALERT_AFTER is 3h"); strings.Contains(out.Stdout, "too old") {
-				p.Errorf("scan warns about a current observer:\n%s", out)
-			}
-			delete(p.Env, installation.ReadsAlertAfterVariable)
-			p.RestartObserver()
-			p.Want(exitOK, "scan", "warning: the observer is too old to apply SOLOTICK_ALERT_AFTER")
+			p.Want(exitOK, "scan", "export: SOLOTICK_ALERT_AFTER is 3h")
 		}},
 		{name: "invalid value", function: simulation.Function{Variables: alertAfter("90")}, run: func(p *pager) {
 			p.Want(exitOK, "scan", `warning: invalid SOLOTICK_ALERT_AFTER "90": must be a duration between 5m and 7d`)
