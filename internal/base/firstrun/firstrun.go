@@ -14,7 +14,7 @@ import (
 // Variable holds the last UTC date on which a job may run without progress.
 const Variable = "SOLOTICK_FIRST_RUN_BY"
 
-// noProgress starts both errors. Do not change it, because commands of other releases look for it in the lock item.
+// noProgress starts both errors. Do not change it, because commands look for it in the lock item.
 const noProgress = "the lock has no progress"
 
 // Each error fits in the 120 bytes that a lock item keeps. Alerts quote the errors, so they omit the variable's value.
