@@ -1,57 +1,49 @@
 package app_test
 
 import (
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-var alarmDescription = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test --region REGION (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
+// The sample stack must page like any project, so its observer needs the same settings.
+func TestObserverSendsAlerts(t *testing.T) {
+	all := resources(t, devTemplate(t))
+	variables := compact(t, all["ObserverFunction8BB4863B"].Properties["Environment"])
+	for _, want := range []string{
+		`"` + installation.TopicVariable + `":{"Ref":"Alarms04B5A0BF"}`,
+		`"` + installation.AlertBusVariable + `":{"Ref":"BusEA82B648"}`,
+	} {
+		if !strings.Contains(variables, want) {
+			t.Errorf("the observer has the variables %s, want %s", variables, want)
+		}
+	}
+}
 
 func TestAlarmsLinkToRunbook(t *testing.T) {
 	runbook, err := os.ReadFile("docs/operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	perJob, err := os.ReadFile("docs/template.md")
-	if err != nil {
-		t.Fatal(err)
+
+	var documented, linked []string
+	for _, heading := range regexp.MustCompile(`\n### Alarm: (.*)`).FindAllStringSubmatch(string(runbook), -1) {
+		documented = append(documented, "alarm-"+heading[1])
 	}
-	var headings []string
-	for id, r := range resources(t, devTemplate(t)) {
-		if r.Type != "AWS::CloudWatch::Alarm" {
-			continue
+	for _, r := range resources(t, devTemplate(t)) {
+		if r.Type == "AWS::CloudWatch::Alarm" {
+			linked = append(linked, regexp.MustCompile(`alarm-[a-z]+`).FindString(compact(t, r.Properties["AlarmDescription"])))
 		}
-		description := descriptionOf(r.Properties)
-		found := alarmDescription.FindStringSubmatch(description)
-		if found == nil {
-			t.Errorf("%s: description %q does not match the pattern", id, description)
-			continue
-		}
-		anchor := "alarm-" + found[2]
-		heading := "Alarm: " + strings.ReplaceAll(found[2], "-", " ")
-		section := "\n### " + heading + "\n"
-		forward := `<a name="` + anchor + `"></a>[` + heading + "](template.md#" + anchor + ")"
-		forwarded := strings.Contains(string(runbook), forward) && strings.Contains(string(perJob), section)
-		if !strings.Contains(string(runbook), section) && !forwarded {
-			t.Errorf("%s: the runbook neither has nor links to the heading %q", id, heading)
-		}
-		if r.Properties["AlarmActions"] == nil || r.Properties["OKActions"] == nil {
-			t.Errorf("%s has no actions", id)
-		}
-		headings = append(headings, heading)
 	}
-	slices.Sort(headings)
-	headings = slices.Compact(headings)
-	want := []string{"Alarm: blocked", "Alarm: dead letters", "Alarm: failed", "Alarm: history", "Alarm: lost", "Alarm: observer", "Alarm: overdue", "Alarm: undelivered"}
-	if !slices.Equal(headings, want) {
-		t.Errorf("runbook headings = %v, want %v", headings, want)
-	}
-	if n := strings.Count(string(runbook)+string(perJob), "\n### Alarm: "); n != len(want) {
-		t.Errorf("the runbook has %d alarm headings, want %d", n, len(want))
+
+	slices.Sort(documented)
+	slices.Sort(linked)
+	if len(linked) == 0 || !slices.Equal(linked, documented) {
+		t.Errorf("the alarms link to %v, but the runbook has %v", linked, documented)
 	}
 }
 
@@ -75,17 +67,4 @@ func TestObserverMonitorsEveryJob(t *testing.T) {
 		`"schedules":{"cache-refresh":"","nightly-report":"","order-sweeper":""},"time":"<aws.scheduler.scheduled-time>"}`; input != want {
 		t.Errorf("observer input:\n%s, want\n%s", input, want)
 	}
-}
-
-// descriptionOf returns an alarm's description, with REGION in place of the stack's Region.
-func descriptionOf(alarm map[string]any) string {
-	var text strings.Builder
-	join := alarm["AlarmDescription"].(map[string]any)["Fn::Join"].([]any)
-	for _, part := range join[1].([]any) {
-		if ref, is := part.(map[string]any); is && ref["Ref"] == "AWS::Region" {
-			part = "REGION"
-		}
-		fmt.Fprint(&text, part)
-	}
-	return text.String()
 }

@@ -19,6 +19,7 @@ var accepted = []struct{ rule, on, reason string }{
 	{"AwsSolutions-SQS3", "/Failed/Resource", deadLetters},
 	{"Serverless-SQSRedrivePolicy", "/Undelivered/Resource", deadLetters},
 	{"Serverless-SQSRedrivePolicy", "/Failed/Resource", deadLetters},
+	{"AwsSolutions-IAM5[Resource::arn:<AWS::Partition>:lambda:<AWS::Region>:<AWS::AccountId>:function:*]", "/Observer/Role/DefaultPolicy/Resource", "lambda:ListTags reads the tag for alert routing"},
 	{"Serverless-LambdaDLQ", "/Function/Resource", "failed events go to an on-failure destination, which also records the error"},
 	{"Serverless-LambdaTracing", "/Function/Resource", "tracing costs extra and is optional: enable it with -c tracing=true"},
 }
@@ -40,7 +41,7 @@ func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	for _, f := range found {
 		place, data := *f.Id, f.Entry.Data //nolint:staticcheck // the assertions package returns this deprecated type
 		text, _ := data.(string)
-		rule, _, _ := strings.Cut(text, ":")
+		rule, _, _ := strings.Cut(text, ": ")
 		i := slices.IndexFunc(accepted, func(a struct{ rule, on, reason string }) bool {
 			return a.rule == rule && strings.HasSuffix(place, a.on)
 		})

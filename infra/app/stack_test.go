@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
+	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/infra/app"
+	"github.com/solotick/solotick/infra/internal/redeploy"
 	"github.com/solotick/solotick/internal/dev/project/schema"
 	"github.com/solotick/solotick/internal/repo/samples"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -63,31 +65,14 @@ func TestCacheRefreshWithoutURLsDoesNotFire(t *testing.T) {
 		if want := map[bool]string{true: "DISABLED", false: "ENABLED"}[strings.HasPrefix(id, "cacherefresh")]; r.Type == "AWS::Scheduler::Schedule" && r.Properties["State"] != want {
 			t.Errorf("schedule %s is %v", id, r.Properties["State"])
 		}
-		if r.Type == "AWS::CloudWatch::Alarm" && strings.HasPrefix(id, "Monitoringcacherefreshoverdue") {
-			t.Errorf("alarm %s monitors a disabled schedule", id)
-		}
 	}
 }
 
-func TestTablesKeepLogicalIDsAndRetention(t *testing.T) {
-	for stage, policy := range map[string]string{app.Dev: "Delete", app.Prod: "Retain"} {
-		s := stack(t, app.Props{Stage: stage})
-		var ids []string
-		for id, r := range resources(t, template(t, s)) {
-			if r.Type != "AWS::DynamoDB::GlobalTable" {
-				continue
-			}
-			ids = append(ids, id)
-			if r.DeletionPolicy != policy {
-				t.Errorf("%s: table %s has the policy %s", stage, id, r.DeletionPolicy)
-			}
-		}
-		slices.Sort(ids)
-		// The logical IDs must not change, or CloudFormation would replace the tables with empty
-		// ones.
-		if want := []string{"LocksTable84FB9352", "OrdersA9B65338", "Reports65402A0A"}; !slices.Equal(ids, want) {
-			t.Errorf("%s: tables %v, want %v", stage, ids, want)
-		}
+func TestRedeployedStackKeepsStatefulResources(t *testing.T) {
+	for _, stage := range []string{app.Dev, app.Prod} {
+		s := stackIn(t, newApp(t, false), "solotick-"+stage, app.Props{Stage: stage, Languages: &app.Languages{Wrapper: stubWrapper(t), Sources: "functions"}})
+
+		redeploy.Check(t, "infra/app/testdata/deployed/"+stage+".json", assertions.Template_FromStack(s, nil))
 		if got := *s.TerminationProtection(); got != (stage == app.Prod) {
 			t.Errorf("%s: termination protection %v", stage, got)
 		}
@@ -203,31 +188,30 @@ func manyJobs(n int) []job.Spec {
 	return all
 }
 
-func TestStackFitsTwentyJobs(t *testing.T) {
+func TestStackFits38Jobs(t *testing.T) {
 	if usersFunctions() != nil {
-		t.Skip("twenty jobs leave no room for a user's resources, which NewStack also counts")
+		t.Skip("38 jobs leave no room for a user's resources, which NewStack also counts")
 	}
 
-	all := resources(t, template(t, stack(t, app.Props{Jobs: manyJobs(20)})))
+	all := resources(t, template(t, stack(t, app.Props{Jobs: manyJobs(38)})))
 	if len(all) > 500 {
 		t.Errorf("the stack has %d resources, want at most 500", len(all))
 	}
 	t.Logf("%d resources", len(all))
 }
 
-// Two stages in one account use the same job names, so their metrics must be kept apart.
+// One stage's observer must not hide that another stage's observer has stopped.
 func TestStagesShareNoMetric(t *testing.T) {
-	jobs := append(samples.Jobs(), manyJobs(1)...)
 	for _, id := range []string{"solotick-dev", "solotick-prod"} {
-		s := stackIn(t, newApp(t, false), id, app.Props{Jobs: jobs})
+		s := stackIn(t, newApp(t, false), id, app.Props{})
 		names := regexp.MustCompile(`Solotick[^"\\]*`).FindAllString(string(template(t, s)), -1)
 		for _, name := range names {
 			if name != "Solotick/"+id {
 				t.Errorf("%s has metrics in the namespace %s", id, name)
 			}
 		}
-		if len(names) < 20*len(jobs) {
-			t.Errorf("%s has only %d references to its metric namespace", id, len(names))
+		if len(names) == 0 {
+			t.Errorf("%s has no metric", id)
 		}
 	}
 }
@@ -241,7 +225,6 @@ func TestNewStackRejectsInvalidProps(t *testing.T) {
 		`cacheSource is "https://a.example" and cacheTarget is ""`: {CacheSource: "https://a.example"},
 		"43s":                {Jobs: []job.Spec{slow}},
 		"duplicate job name": {Jobs: []job.Spec{functions.OrderSweeper, functions.OrderSweeper}},
-		"21 jobs":            {Jobs: manyJobs(21)},
 	} {
 		props.Functions = stubFunctions(t, []job.Spec{slow, functions.OrderSweeper})
 		if _, err := app.NewStack(newApp(t, false), "invalid", props); err == nil || !strings.Contains(err.Error(), want) {

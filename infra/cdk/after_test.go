@@ -8,9 +8,9 @@ import (
 
 	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
 
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -23,17 +23,14 @@ func TestJobWithAfterHasNoSchedule(t *testing.T) {
 		t.Errorf("an observer without the upstream job: got %v", err)
 	}
 	jobs := []*cdk.SingletonJob{mail, w.job(cdk.SingletonJobProps{Bus: bus})}
-	observer, err := cdk.NewObserver(w.stack, "Observer", &cdk.ObserverProps{Code: w.code, Locks: w.locks, Bus: bus, Jobs: jobs})
-	if err != nil {
+	topic := awssns.NewTopic(w.stack, new("Topic"), nil)
+	if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &cdk.MonitoringProps{Observer: w.observer("Observer", jobs, bus), Topic: topic}); err != nil {
 		t.Fatal(err)
 	}
 	if err := cdk.NewManifest(w.stack, "Manifest", &cdk.ManifestProps{Locks: w.locks, Bus: bus, Jobs: jobs}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := cdk.NewCheckRole(w.stack, "Checker", &cdk.CheckRoleProps{Locks: w.locks, Jobs: jobs}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &cdk.MonitoringProps{Jobs: jobs, Observer: observer}); err != nil {
 		t.Fatal(err)
 	}
 	for id := range w.resources("AWS::Scheduler::Schedule") {
@@ -44,7 +41,6 @@ func TestJobWithAfterHasNoSchedule(t *testing.T) {
 	if got := strings.Join(w.permissions("mailRole"), "\n"); !strings.Contains(got, "LOCK#mail") || strings.Contains(got, "LOCK#report") {
 		t.Errorf("the job must have access only to its own lock:\n%s", got)
 	}
-	w.has("AWS::Lambda::Function", map[string]any{"Environment": map[string]any{"Variables": map[string]any{describe.Spec: `{"after": "report"}`}}})
 }
 
 func TestCatchUpThatCanDropUpstreamDataWarns(t *testing.T) {

@@ -65,7 +65,7 @@ func TestCheckRoleFits37PartitionedJobs(t *testing.T) {
 				Context:                         &map[string]any{"@aws-cdk/aws-iam:minimizePolicies": minimize},
 				BuiltinCloudFormationValidation: jsii.Bool(false),
 			})
-			p := w.shared(37)
+			p := w.monitored(37)
 			if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err != nil {
 				t.Fatal(err)
 			}

@@ -104,28 +104,27 @@ func TestManifestWithLargeEventsFitsParameterStore(t *testing.T) {
 }
 
 func TestAlarmsCanPublishToRestrictedTopics(t *testing.T) {
-	w := newWorld(t)
-	jobs := []*cdk.SingletonJob{w.job(cdk.SingletonJobProps{})}
-	key := awskms.NewKey(w.stack, jsii.String("Key"), nil)
-	for id, props := range map[string]*awssns.TopicProps{"Plain": nil, "Later": nil, "Secure": {EnforceSSL: jsii.Bool(true), MasterKey: key}} {
-		topic := awssns.NewTopic(w.stack, &id, props)
-		if _, err := cdk.NewMonitoring(w.stack, "Monitoring"+id, &cdk.MonitoringProps{Jobs: jobs, Topic: topic}); err != nil {
-			t.Fatal(err)
-		}
-		if id == "Later" {
-			topic.GrantPublish(awsiam.NewServicePrincipal(jsii.String("events.amazonaws.com"), nil))
-		}
-	}
 	allows := func(action any) map[string]any {
 		return map[string]any{"Statement": assertions.Match_ArrayWith(&[]any{assertions.Match_ObjectLike(&map[string]any{
 			"Effect": "Allow", "Action": action, "Principal": map[string]any{"Service": "cloudwatch.amazonaws.com"},
 		})})}
 	}
-	w.has("AWS::KMS::Key", map[string]any{"KeyPolicy": allows([]any{"kms:Decrypt", "kms:GenerateDataKey*"})})
-	w.template().AllResourcesProperties(jsii.String("AWS::SNS::TopicPolicy"), map[string]any{"PolicyDocument": allows("sns:Publish")})
-	if n := len(w.resources("AWS::SNS::TopicPolicy")); n != 2 {
-		t.Errorf("got %d topic policies, want 2: the plain topic must keep its default", n)
+
+	w, p := emptyWorld(t)
+	w.deployment(p)
+	if n := len(w.resources("AWS::SNS::TopicPolicy")); n != 0 {
+		t.Errorf("got %d topic policies, but a plain topic must keep its default", n)
 	}
+
+	w, p = emptyWorld(t)
+	w.deployment(p).Topic.GrantPublish(awsiam.NewServicePrincipal(jsii.String("events.amazonaws.com"), nil))
+	w.has("AWS::SNS::TopicPolicy", map[string]any{"PolicyDocument": allows("sns:Publish")})
+
+	w, p = emptyWorld(t)
+	p.Topic = awssns.NewTopic(w.stack, new("Secure"), &awssns.TopicProps{EnforceSSL: new(true), MasterKey: awskms.NewKey(w.stack, new("Key"), nil)})
+	w.deployment(p)
+	w.has("AWS::SNS::TopicPolicy", map[string]any{"PolicyDocument": allows("sns:Publish")})
+	w.has("AWS::KMS::Key", map[string]any{"KeyPolicy": allows([]any{"kms:Decrypt", "kms:GenerateDataKey*"})})
 }
 
 func TestFailedCreateRemovesQueuesAndLogs(t *testing.T) {

@@ -18,9 +18,6 @@ type DeploymentProps struct {
 	Jobs []SingletonJobProps
 	// Topic receives the alerts; see [MonitoringProps.Topic]. The default is a new topic.
 	Topic awssns.ITopic
-	// JobAlarms creates CloudWatch alarms and metrics for each job. By default the observer sends
-	// the alerts; see [MonitoringProps.Shared].
-	JobAlarms bool
 
 	// Hosting applies to the observer and to each job whose own Hosting is the zero value. Its
 	// EncryptionKey and Removable also apply to the lock table, and its Tags to all other resources.
@@ -90,7 +87,7 @@ func newDeployment(stack awscdk.Stack, p *DeploymentProps, observerCode string) 
 		d.Topic = awssns.NewTopic(stack, jsii.String("Alarms"), nil)
 		tag(d.Topic, p.Tags)
 	}
-	d.Monitoring, err = NewMonitoring(stack, "Monitoring", &MonitoringProps{Jobs: jobs, Observer: d.Observer, Topic: d.Topic, Shared: !p.JobAlarms})
+	d.Monitoring, err = NewMonitoring(stack, "Monitoring", &MonitoringProps{Jobs: jobs, Observer: d.Observer, Topic: d.Topic})
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/infra/internal/redeploy"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -42,52 +43,54 @@ func (w *world) deployment(p cdk.DeploymentProps) *cdk.Deployment {
 	return d
 }
 
-// Projects from earlier releases call the separate constructors. A changed logical ID would
-// replace their lock table.
+// An app can switch from the separate constructors. A changed logical ID would replace its lock table.
 func TestDeploymentMatchesSeparateConstructors(t *testing.T) {
-	old := newWorld(t)
-	bus := awsevents.NewEventBus(old.stack, jsii.String("Bus"), nil)
+	separate := newWorld(t)
+	bus := awsevents.NewEventBus(separate.stack, jsii.String("Bus"), nil)
 	var jobs []*cdk.SingletonJob
 	for _, s := range projectSpecs {
-		jobs = append(jobs, old.job(cdk.SingletonJobProps{Spec: s, Bus: bus}))
+		jobs = append(jobs, separate.job(cdk.SingletonJobProps{Spec: s, Bus: bus}))
 	}
-	observer, err := cdk.NewObserver(old.stack, "Observer", &cdk.ObserverProps{Code: old.code, Jobs: jobs, Locks: old.locks, Bus: bus})
+	observer, err := cdk.NewObserver(separate.stack, "Observer", &cdk.ObserverProps{Code: separate.code, Jobs: jobs, Locks: separate.locks, Bus: bus})
 	if err != nil {
 		t.Fatal(err)
 	}
-	alarms := awssns.NewTopic(old.stack, jsii.String("Alarms"), nil)
-	if _, err := cdk.NewMonitoring(old.stack, "Monitoring", &cdk.MonitoringProps{Jobs: jobs, Observer: observer, Topic: alarms, Shared: true}); err != nil {
+	alarms := awssns.NewTopic(separate.stack, jsii.String("Alarms"), nil)
+	if _, err := cdk.NewMonitoring(separate.stack, "Monitoring", &cdk.MonitoringProps{Jobs: jobs, Observer: observer, Topic: alarms}); err != nil {
 		t.Fatal(err)
 	}
-	if err := cdk.NewManifest(old.stack, "Manifest", &cdk.ManifestProps{Jobs: jobs, Locks: old.locks, Bus: bus}); err != nil {
+	if err := cdk.NewManifest(separate.stack, "Manifest", &cdk.ManifestProps{Jobs: jobs, Locks: separate.locks, Bus: bus}); err != nil {
 		t.Fatal(err)
 	}
 
 	w, p := emptyWorld(t)
 	d := w.deployment(p)
-	if got, want := w.template().ToJSON(), old.template().ToJSON(); !reflect.DeepEqual(got, want) {
+	if got, want := w.template().ToJSON(), separate.template().ToJSON(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got template\n%v\nwant\n%v", got, want)
 	}
 	if len(d.Jobs) != 2 || d.Jobs["letters"].Spec.FinishWithin != time.Hour {
 		t.Errorf("Jobs = %v, want both jobs by name", d.Jobs)
 	}
-	// These resources hold data or subscriptions.
-	for kind, id := range map[string]string{"AWS::DynamoDB::GlobalTable": "LocksTable84FB9352", "AWS::Events::EventBus": "BusEA82B648", "AWS::SNS::Topic": "Alarms04B5A0BF"} {
-		if all := w.resources(kind); all[id] == nil {
-			t.Errorf("got %v, want the logical ID %s", all, id)
-		}
-	}
+}
+
+// The recording is from the project of `solotick new report`.
+func TestRedeployedProjectKeepsStatefulResources(t *testing.T) {
+	w := newProjectWorld(t)
+	w.stack = awscdk.NewStack(awscdk.Stage_Of(w.stack), new("report"), nil)
+	w.deployment(cdk.DeploymentProps{Jobs: []cdk.SingletonJobProps{{Spec: spec, Code: w.code}}})
+
+	redeploy.Check(t, "testdata/deployed/project.json", w.template())
 }
 
 func TestDeploymentAppliesOptions(t *testing.T) {
 	w, p := emptyWorld(t)
 	p.Topic = awssns.Topic_FromTopicArn(w.stack, jsii.String("OnCall"), jsii.String("arn:aws:sns:eu-central-1:123456789012:on-call"))
-	p.JobAlarms, p.Hosting = true, cdk.Hosting{Removable: true, Tags: map[string]string{"team": "night"}}
+	p.Hosting = cdk.Hosting{Removable: true, Tags: map[string]string{"team": "night"}}
 	p.Jobs[1].Hosting = p.Hosting
 	p.Jobs[1].Tags = map[string]string{"team": "billing"}
 	w.deployment(p)
-	if topics, alarms := len(w.resources("AWS::SNS::Topic")), len(w.resources("AWS::CloudWatch::Alarm")); topics != 0 || alarms < 12 {
-		t.Errorf("got %d topics and %d alarms, want no topic and six alarms per job", topics, alarms)
+	if topics, alarms := len(w.resources("AWS::SNS::Topic")), len(w.resources("AWS::CloudWatch::Alarm")); topics != 0 || alarms != 2 {
+		t.Errorf("got %d topics and %d alarms, want no topic and two alarms", topics, alarms)
 	}
 	for _, kind := range []string{"AWS::Lambda::Function", "AWS::DynamoDB::GlobalTable", "AWS::Events::EventBus", "AWS::CloudWatch::Alarm", "AWS::SSM::Parameter"} {
 		for id, r := range w.resources(kind) {

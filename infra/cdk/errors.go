@@ -61,7 +61,7 @@ func checkStackSize(scope constructs.Construct) error {
 	}
 
 	if n := len(resourcesOf(stack)); n > maxResources {
-		return fmt.Errorf("cdk: stack %q has %d resources: CloudFormation allows %d, or about 20 jobs (38 with MonitoringProps.Shared); put new jobs in a second stack", *stack.Node().Path(), n, maxResources)
+		return fmt.Errorf("cdk: stack %q has %d resources: CloudFormation allows %d, or 38 jobs; put new jobs in a second stack", *stack.Node().Path(), n, maxResources)
 	}
 	return nil
 }

@@ -184,7 +184,6 @@ func TestJobUsesExistingFunction(t *testing.T) {
 		"Environment":   map[string]any{"Variables": assertions.Match_ObjectLike(&map[string]any{"SOLOTICK_LOCK_TABLE": assertions.Match_AnyValue()})},
 	})
 	w.has("AWS::Lambda::EventInvokeConfig", map[string]any{"MaximumEventAgeInSeconds": 7200, "MaximumRetryAttempts": 1})
-	w.template().ResourceCountIs(jsii.String("AWS::Logs::MetricFilter"), jsii.Number(0))
 	if j.Logs != nil || j.Function != mine {
 		t.Errorf("logs %v, function %v", j.Logs, j.Function)
 	}

@@ -21,13 +21,12 @@ func TestDeploymentInStagesAndNestedStacks(t *testing.T) {
 	const generatedName = "${AWS::StackName}"
 	for name, layout := range map[string]struct {
 		stages, nestedStacks int
-		jobAlarms            bool
 		stackName            string
 	}{
 		"stack":                       {stackName: "shop"},
 		"stage in a stage":            {stages: 2, stackName: "prod-prod-shop"},
 		"nested stack":                {nestedStacks: 1, stackName: generatedName},
-		"deeply nested with alarms":   {nestedStacks: 2, jobAlarms: true, stackName: generatedName},
+		"deeply nested":               {nestedStacks: 2, stackName: generatedName},
 		"nested stack within a stage": {stages: 1, nestedStacks: 1, stackName: generatedName},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -42,7 +41,6 @@ func TestDeploymentInStagesAndNestedStacks(t *testing.T) {
 				w.stack = awscdk.NewNestedStack(w.stack, new("Jobs"), nil)
 			}
 
-			p.JobAlarms = layout.jobAlarms
 			p.Vpc = awsec2.NewVpc(parent, new("Vpc"), nil)
 			p.EncryptionKey = awskms.NewKey(parent, new("Key"), nil)
 			p.Topic = awssns.NewTopic(parent, new("OnCall"), &awssns.TopicProps{MasterKey: p.EncryptionKey, EnforceSSL: new(true)})

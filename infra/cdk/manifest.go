@@ -52,7 +52,7 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 		}
 		m.Jobs = append(m.Jobs, j.manifest())
 		j.inManifest = true
-		if o := j.sharedObserver; o != nil && sameStack(scope, o.Construct) { // a reference to another stack could form a cycle
+		if o := j.alertsFrom; o != nil && sameStack(scope, o.Construct) { // a reference to another stack could form a cycle
 			m.Alerts = *o.Lambda.FunctionName()
 		}
 	}
@@ -90,12 +90,9 @@ func (j *SingletonJob) manifest() manifest.Job {
 	m := manifest.Job{
 		Spec: j.Spec, Function: *j.Function.FunctionName(), Schedule: j.scheduleName(),
 		Failed: *j.Failed.QueueUrl(), Undelivered: *j.Undelivered.QueueUrl(), Window: j.window, Disabled: j.overdue.Disabled,
-		NoMetrics: j.sharedObserver != nil,
+		NoMetrics: j.alertsFrom != nil, AlertAfter: time.Duration(j.overdue.AlertAfter * float64(time.Second)),
 	}
 
-	if j.sharedObserver != nil { // per-job alarms ignore the setting
-		m.AlertAfter = time.Duration(j.overdue.AlertAfter * float64(time.Second))
-	}
 	if j.wrapper != nil {
 		m.Language = language(j.Function)
 		if len(j.wrapper.Event) > 0 {

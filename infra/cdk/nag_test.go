@@ -54,11 +54,6 @@ func TestDeploymentHasOnlyDocumentedNagFindings(t *testing.T) {
 	p.Jobs = p.Jobs[:1]
 	findings["default"] = w.nagFindings(p)
 
-	w, p = emptyWorld(t)
-	p.Jobs = p.Jobs[1:]
-	p.JobAlarms = true
-	findings["job alarms"] = w.nagFindings(p)
-
 	w, hosting := emptyHostedWorld(t)
 	partitioned := projectSpecs[0]
 	partitioned.Partitions = 4

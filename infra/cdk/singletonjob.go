@@ -52,7 +52,7 @@ type SingletonJobProps struct {
 	Code string
 	// Function is an existing function to use instead of Entry or Code. It keeps its timeout, memory,
 	// role and log group. With the default lease, that timeout must cover the work plus 43 seconds. If
-	// Spec has a Timeout, the two must match. Metrics require JSON logs, which solotick.Start writes.
+	// Spec has a Timeout, the two must match.
 	// In a VPC, the function needs routes to DynamoDB and EventBridge.
 	//
 	// A Go function must call solotick.Start, not lambda.Start or solotick.Wrap. The function must
@@ -70,16 +70,15 @@ type SingletonJobProps struct {
 	// The job also does not know which work the function has already done. Before you deploy, follow
 	// https://github.com/solotick/solotick/blob/main/docs/moves.md#record-work-done-without-the-lock
 	Function awslambda.Function
-	// FunctionLogs is the log group of Function. If it is nil, the job has no metrics, `solotick why` names
-	// no log, and `solotick check` cannot test the schedule. To use Lambda's default group, pass
-	// "/aws/lambda/" and the function's name to awslogs.LogGroup_FromLogGroupName. With per-job alarms, that
-	// group must already exist.
+	// FunctionLogs is the log group of Function. If it is nil, `solotick why` names no log, and
+	// `solotick check` cannot test the schedule. To use Lambda's default group, pass "/aws/lambda/" and
+	// the function's name to awslogs.LogGroup_FromLogGroupName.
 	FunctionLogs awslogs.ILogGroup
 	// Wrapper is required if Function is not written in Go.
 	Wrapper *Wrapper
 
 	// Environment holds additional variables. They override the variables that the construct
-	// sets. With shared monitoring, SOLOTICK_ALERT_AFTER sets the age at which an uncompleted tick pages.
+	// sets. SOLOTICK_ALERT_AFTER sets the age at which an uncompleted tick pages.
 	Environment map[string]string
 	// Bus receives the job's events and must be in the same Region. If it is nil, the job
 	// publishes no events.
@@ -110,7 +109,7 @@ type SingletonJob struct {
 	window              time.Duration     // the schedule's flexible window
 	wrapper             *Wrapper          // nil for a Go function
 	continuations       *continuations    // nil without FinishWithin
-	sharedObserver      *Observer         // set by shared monitoring
+	alertsFrom          *Observer         // set by NewMonitoring
 	inManifest          bool              // set by NewManifest
 }
 
@@ -215,9 +214,6 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		j.Schedule = due.create(j.Construct, "Schedule", j.Function, j.Undelivered)
 	}
 
-	if j.Logs != nil {
-		addMetricFilters(j.Construct, j.Logs, jobFilters)
-	}
 	p.apply(j.Construct)
 	return j, nil
 }
@@ -227,10 +223,6 @@ func (p *SingletonJobProps) environment(scope constructs.Construct) map[string]s
 	env := p.Locks.Environment()
 	if p.Bus != nil {
 		env["SOLOTICK_EVENT_BUS"] = busReference(scope, p.Bus)
-	}
-	if p.Spec.After != "" && p.Function == nil {
-		// An executable that was built without support for After then fails instead of ignoring it.
-		env[describe.Spec] = describe.WriteSpec(job.Spec{After: p.Spec.After})
 	}
 	maps.Copy(env, p.Environment)
 	return env

@@ -17,9 +17,6 @@ import (
 
 // TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
-	if os.Getenv(functionEnv) != "" {
-		runAsFunction()
-	}
 	awsenv.ClearLocal()
 	code := m.Run()
 	jsii.Close()

@@ -76,7 +76,7 @@ func uploadLongStack(t *testing.T, code string, partitions int) *string {
 	topic, inbox := awssns.NewTopic(stack, new("Alerts"), nil), awssqs.NewQueue(stack, new("Inbox"), &awssqs.QueueProps{QueueName: new("alerts")})
 	inbox.GrantSendMessages(awsiam.NewServicePrincipal(new("sns.amazonaws.com"), nil))
 	awssns.NewCfnSubscription(stack, new("Subscription"), &awssns.CfnSubscriptionProps{TopicArn: topic.TopicArn(), Protocol: new("sqs"), Endpoint: inbox.QueueArn()})
-	_, err = cdk.NewMonitoring(stack, "Monitoring", &cdk.MonitoringProps{Jobs: jobs, Observer: o, Topic: topic, Shared: true})
+	_, err = cdk.NewMonitoring(stack, "Monitoring", &cdk.MonitoringProps{Jobs: jobs, Observer: o, Topic: topic})
 	noError(t, err)
 	noError(t, cdk.NewManifest(stack, "Manifest", &cdk.ManifestProps{Locks: locks, Bus: bus, Jobs: jobs}))
 	app.Synth(nil)

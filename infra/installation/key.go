@@ -61,8 +61,3 @@ func (s stack) allowKey(service, field string, value *string, actions ...string)
 		}},
 	})
 }
-
-// version returns the value of the version output.
-func (s stack) version() *string {
-	return s.key.ifSet(installation.GuardVersion, s.topic.ifSet(installation.GuardVersion, installation.Version)).ToString()
-}

@@ -81,7 +81,7 @@ func (s stack) addShared(stub string) error {
 	s.encrypt(table, observer)
 	s.publish(installation.LayerOutput, installation.LayerParameter, layer.Ref())
 	s.publish(installation.PolicyOutput, installation.PolicyParameter, policy.ManagedPolicyArn())
-	s.output(installation.VersionOutput, s.version())
+	s.output(installation.VersionOutput, jsii.String(installation.Version))
 	parts, err := manifest.Manifest{
 		Table: manifest.Table{Name: installation.Name, PartitionKey: cdk.PartitionKey, SortKey: cdk.SortKey, TTLAttribute: cdk.TTLAttribute},
 		Bus:   installation.Name,
@@ -142,7 +142,7 @@ func (s stack) addMonitoring(stub string, locks *cdk.LockTable, bus awsevents.IE
 		Default:     installation.DefaultAlertTag, MaxLength: jsii.Number(128),
 	})
 	monitoring, err := cdk.NewMonitoring(s.scope, "Monitoring", &cdk.MonitoringProps{
-		Shared: true, Observer: observer, Topic: topic, Command: "solotick --region " + *s.scope.Region(), AlertTag: *tag.ValueAsString(),
+		Observer: observer, Topic: topic, Command: "solotick --region " + *s.scope.Region(), AlertTag: *tag.ValueAsString(),
 	})
 	if err != nil {
 		return nil, err

@@ -46,7 +46,4 @@ const (
 	LayerKey    = "@LAYER_KEY@"
 	ObserverKey = "@OBSERVER_KEY@"
 	Version     = "@VERSION@"
-	// GuardVersion is the version of a stack with a key or another topic. It is always a semantic
-	// version, so that an older CLI, which would drop those settings, asks for --downgrade.
-	GuardVersion = "@GUARD_VERSION@"
 )

@@ -17,8 +17,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/mod/semver"
-
 	"github.com/solotick/solotick/clients"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/shell"
@@ -43,8 +41,7 @@ const (
 
 	keyPrefix = "solotick/"
 	devel     = "devel" // the version of a build from a clone
-	// develGuard is the [installation.GuardVersion] of a build from a clone. It is later than the
-	// pseudo-version of every CLI that has no --kms-key.
+	// develGuard is another spelling of devel, which deployed stacks can have in their version output.
 	develGuard = "v0.0.1-devel"
 )
 
@@ -155,12 +152,7 @@ func (c *Code) objects() map[string][]byte {
 }
 
 func (c *Code) render(template string) string {
-	guard := c.version
-	if !semver.IsValid(guard) {
-		guard = develGuard
-	}
 	return strings.NewReplacer(
-		installation.GuardVersion, guard,
 		installation.LayerKey, objectKey("layer", c.layer),
 		installation.ObserverKey, objectKey("observer", c.observer),
 		installation.Version, c.version,

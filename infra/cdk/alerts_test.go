@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
@@ -17,23 +18,28 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// shared creates an observer and n partitioned jobs, and returns MonitoringProps for them with
-// Shared set.
-func (w *world) shared(n int) cdk.MonitoringProps {
+// monitored creates an observer and n partitioned jobs, and returns MonitoringProps for them.
+func (w *world) monitored(n int) cdk.MonitoringProps {
 	w.Helper()
 	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
-	p := cdk.MonitoringProps{Shared: true, Topic: awssns.NewTopic(w.stack, jsii.String("Topic"), nil)}
+	p := cdk.MonitoringProps{Topic: awssns.NewTopic(w.stack, jsii.String("Topic"), nil)}
 	for i := range n {
 		s := spec
 		s.Name = fmt.Sprint("nightly-report-", i)
 		s.FinishWithin, s.Partitions, s.CatchUp, s.Retries = time.Hour, 4, 0, 0
 		p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{Spec: s, Bus: bus}))
 	}
-	var err error
-	if p.Observer, err = cdk.NewObserver(w.stack, "Observer", &cdk.ObserverProps{Code: w.code, Locks: w.locks, Jobs: p.Jobs, Bus: bus}); err != nil {
+	p.Observer = w.observer("Observer", p.Jobs, bus)
+	return p
+}
+
+func (w *world) observer(id string, jobs []*cdk.SingletonJob, bus awsevents.IEventBus) *cdk.Observer {
+	w.Helper()
+	o, err := cdk.NewObserver(w.stack, id, &cdk.ObserverProps{Code: w.code, Locks: w.locks, Jobs: jobs, Bus: bus})
+	if err != nil {
 		w.Fatal(err)
 	}
-	return p
+	return o
 }
 
 // checkPolicySizes checks that each IAM policy fits its size limit, even if every ARN has the maximum length.
@@ -55,9 +61,9 @@ func checkPolicySizes(t *testing.T, template assertions.Template) {
 	}
 }
 
-func TestSharedMonitoringFits38LongJobs(t *testing.T) {
+func TestMonitoringFits38LongJobs(t *testing.T) {
 	w := newWorld(t)
-	p := w.shared(38)
+	p := w.monitored(38)
 	if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err != nil {
 		t.Fatal(err)
 	}
@@ -81,12 +87,16 @@ func TestSharedMonitoringFits38LongJobs(t *testing.T) {
 	}
 }
 
-func TestSharedMonitoringRejectsIncompleteProps(t *testing.T) {
+func TestMonitoringRejectsIncompleteProps(t *testing.T) {
 	for name, change := range map[string]func(*world, *cdk.MonitoringProps){
 		"Topic":            func(_ *world, p *cdk.MonitoringProps) { p.Topic = nil },
 		"invalid AlertTag": func(_ *world, p *cdk.MonitoringProps) { p.AlertTag = "team?" },
-		"requires Shared":  func(_ *world, p *cdk.MonitoringProps) { p.AlertTag, p.Shared = "owner", false },
-		"Observer":         func(_ *world, p *cdk.MonitoringProps) { p.Observer = nil },
+		"job 0 is nil":     func(_ *world, p *cdk.MonitoringProps) { p.Jobs = []*cdk.SingletonJob{nil} },
+		"no Bus": func(w *world, p *cdk.MonitoringProps) {
+			p.Jobs = []*cdk.SingletonJob{w.job(cdk.SingletonJobProps{})}
+			p.Observer = w.observer("Other", p.Jobs, nil)
+		},
+		"Observer": func(_ *world, p *cdk.MonitoringProps) { p.Observer = nil },
 		"ObserverProps.Jobs": func(w *world, p *cdk.MonitoringProps) {
 			p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{}))
 		},
@@ -97,7 +107,7 @@ func TestSharedMonitoringRejectsIncompleteProps(t *testing.T) {
 		},
 	} {
 		w := newWorld(t)
-		p := w.shared(1)
+		p := w.monitored(1)
 		change(w, &p)
 		if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("got %v, want an error about %s", err, name)
@@ -105,19 +115,67 @@ func TestSharedMonitoringRejectsIncompleteProps(t *testing.T) {
 	}
 }
 
+func TestSecondMonitoringCannotRedirectAlerts(t *testing.T) {
+	const routing = "alert routing: https://github.com/solotick/solotick/blob/main/docs/alerts.md#pagers"
+	imported := func(w *world, id, name string) awssns.ITopic {
+		return awssns.Topic_FromTopicArn(w.stack, &id, new("arn:aws:sns:eu-central-1:123456789012:"+name))
+	}
+	for name, test := range map[string]struct {
+		change func(w *world, first, second *cdk.MonitoringProps)
+		want   string // in the error; empty if the call succeeds
+	}{
+		"same settings": {func(*world, *cdk.MonitoringProps, *cdk.MonitoringProps) {}, ""},
+		"same topic, imported twice": {func(w *world, first, second *cdk.MonitoringProps) {
+			first.Topic = imported(w, "A", "billing")
+			second.Topic = imported(w, "B", "billing")
+		}, ""},
+		"another topic": {func(w *world, _, second *cdk.MonitoringProps) {
+			second.Topic = awssns.NewTopic(w.stack, new("Billing"), nil)
+		}, routing},
+		"another imported topic": {func(w *world, first, second *cdk.MonitoringProps) {
+			first.Topic = imported(w, "A", "billing")
+			second.Topic = imported(w, "B", "shipping")
+		}, routing},
+		"another topic and observer": {func(w *world, _, second *cdk.MonitoringProps) {
+			second.Topic = imported(w, "B", "billing")
+			second.Jobs = []*cdk.SingletonJob{w.job(cdk.SingletonJobProps{})}
+			second.Observer = w.observer("Other", second.Jobs, awsevents.NewEventBus(w.stack, new("OtherBus"), nil))
+		}, routing},
+		"another topic and stack": {func(w *world, _, second *cdk.MonitoringProps) {
+			w.stack = awscdk.NewStack(awscdk.Stage_Of(w.stack), new("billing"), nil)
+			second.Topic = awssns.NewTopic(w.stack, new("Topic"), nil)
+		}, routing},
+		"another tag":     {func(_ *world, _, second *cdk.MonitoringProps) { second.AlertTag = "owner" }, `AlertTag "owner"`},
+		"another command": {func(_ *world, _, second *cdk.MonitoringProps) { second.Command = "ops" }, `Command "ops"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			stack := w.stack
+			first := w.monitored(1)
+			second := first
+			test.change(w, &first, &second)
+			if _, err := cdk.NewMonitoring(stack, "First", &first); err != nil {
+				t.Fatal(err)
+			}
+
+			_, err := cdk.NewMonitoring(w.stack, "Second", &second)
+			if (err != nil) != (test.want != "") || !strings.Contains(fmt.Sprint(err), test.want) {
+				t.Errorf("got %v, want %q", err, test.want)
+			}
+		})
+	}
+}
+
 func TestAlertAfterReachesObserverAndManifest(t *testing.T) {
 	w := newWorld(t)
 	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
-	p := cdk.MonitoringProps{Shared: true, Topic: awssns.NewTopic(w.stack, jsii.String("Topic"), nil)}
+	p := cdk.MonitoringProps{Topic: awssns.NewTopic(w.stack, jsii.String("Topic"), nil)}
 	for name, value := range map[string]string{"valid": "2 hours", "invalid": "90"} {
 		s := spec
 		s.Name = name
 		p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{Spec: s, Bus: bus, Environment: map[string]string{"SOLOTICK_ALERT_AFTER": value}}))
 	}
-	var err error
-	if p.Observer, err = cdk.NewObserver(w.stack, "Observer", &cdk.ObserverProps{Code: w.code, Locks: w.locks, Jobs: p.Jobs, Bus: bus}); err != nil {
-		t.Fatal(err)
-	}
+	p.Observer = w.observer("Observer", p.Jobs, bus)
 	if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err != nil {
 		t.Fatal(err)
 	}
