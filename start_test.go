@@ -47,7 +47,7 @@ func TestStartRunsJob(t *testing.T) {
 	}
 }
 
-// CloudWatch metric filters match the "run ended" log line, so logger settings must not change
+// `solotick check` reads the "run ended" log line, so logger settings must not change
 // that line.
 func TestRunLineIgnoresLoggerSettings(t *testing.T) {
 	for _, env := range []map[string]string{

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -205,7 +204,7 @@ func TestCheckPassesOnDeployedStack(t *testing.T) {
 	if code != 0 || report.Broken > 0 || report.Held == 0 {
 		t.Errorf("exit code %d, %d broken", code, report.Broken)
 	}
-	unsupported := map[string]bool{"versions": true /* a source build has no version */, "thaw": true, "metric": true, "alarms": true}
+	unsupported := map[string]bool{"versions": true /* a source build has no version */, "thaw": true}
 	for _, f := range report.Findings {
 		if want := map[bool]string{false: check.Held, true: check.NotTried}[unsupported[f.Check]]; f.Result != want {
 			t.Errorf("%s of %q is %s, want %s: %s", f.Check, f.Job, f.Result, want, f.Text())
@@ -244,7 +243,6 @@ func TestCheckDetectsInjectedFaults(t *testing.T) {
 	defer d.editPolicy(t, report, `"dynamodb:ConditionCheckItem"`, `"dynamodb:Query"`)()
 	defer d.editPolicy(t, sweeper, `"LOCK#`+sweeper+`"`, `"LOCK#`+sweeper+`","LOCK#`+refresh+`"`)()
 	defer d.disable(t, report)()
-	defer d.breakFilters(t, refresh)()
 
 	found, code := c.check()
 	if code != 1 {
@@ -253,7 +251,7 @@ func TestCheckDetectsInjectedFaults(t *testing.T) {
 	type line struct{ check, job string }
 	want := map[line]string{
 		{"table", ""}: "time-to-live", {"lock-role", report}: "dynamodb:ConditionCheckItem", {"least-role", sweeper}: "the lock of another job",
-		{"schedule", report}: "DISABLED", {"filters", refresh}: "Runs",
+		{"schedule", report}: "DISABLED",
 	}
 	for _, f := range found.Findings {
 		word, injected := want[line{f.Check, f.Job}]
@@ -318,33 +316,6 @@ func (d *deployment) disable(t *testing.T, job string) func() {
 	}
 	set(schedulertypes.ScheduleStateDisabled)
 	return func() { set(schedulertypes.ScheduleStateEnabled) }
-}
-
-// breakFilters makes a job's metric filters match nothing and returns an undo function.
-func (d *deployment) breakFilters(t *testing.T, job string) func() {
-	t.Helper()
-	cfg, err := emulator()
-	if err != nil {
-		t.Fatal(err)
-	}
-	client, group := cloudwatchlogs.NewFromConfig(cfg), d.job(t, job).Logs
-	all, err := client.DescribeMetricFilters(t.Context(), &cloudwatchlogs.DescribeMetricFiltersInput{LogGroupName: &group})
-	if err != nil || len(all.MetricFilters) == 0 {
-		t.Fatal(all, err)
-	}
-	put := func(change func(string) string) {
-		for _, f := range all.MetricFilters {
-			pattern := change(*f.FilterPattern)
-			_, err := client.PutMetricFilter(t.Context(), &cloudwatchlogs.PutMetricFilterInput{
-				LogGroupName: &group, FilterName: f.FilterName, FilterPattern: &pattern, MetricTransformations: f.MetricTransformations,
-			})
-			if err != nil {
-				t.Error(err)
-			}
-		}
-	}
-	put(func(p string) string { return strings.ReplaceAll(p, "run ended", "job done") })
-	return func() { put(func(p string) string { return p }) }
 }
 
 func TestCheckCleansUpAfterKilledRun(t *testing.T) {

@@ -7,8 +7,7 @@
 // ministack 1.5.33, with the patches in .ci/ministack, differs from AWS in these ways:
 //
 //   - It stores metric filters but does not evaluate them, so alarms never fire. The construct
-//     tests cover both. `solotick check` evaluates the filters locally and skips the metric
-//     and alarm checks.
+//     tests cover both.
 //   - It retries a failed run after one and two seconds instead of minutes. A dead letter
 //     always reports three attempts. Scheduler delivers each tick once.
 //   - It does not freeze processes, and each invocation has a separate log stream. `solotick

@@ -4,10 +4,14 @@ package e2e
 
 import (
 	"encoding/json"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	cftypes "github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/solotick/solotick/events"
@@ -92,4 +96,30 @@ func (d *deployment) invoke(t *testing.T, function string, event []byte) (r sing
 		t.Fatalf("%v: %s", err, out.Payload)
 	}
 	return r, ""
+}
+
+// update updates a stack and waits for the update to complete.
+func update(t *testing.T, cfg aws.Config, in *cloudformation.UpdateStackInput) {
+	t.Helper()
+	client := cloudformation.NewFromConfig(cfg)
+	in.Capabilities = []cftypes.Capability{cftypes.CapabilityCapabilityIam}
+	if _, err := client.UpdateStack(t.Context(), in); err != nil {
+		t.Fatal(err)
+	}
+	wait := cloudformation.NewStackUpdateCompleteWaiter(client, func(o *cloudformation.StackUpdateCompleteWaiterOptions) {
+		o.MinDelay, o.MaxDelay = 100*time.Millisecond, time.Second
+	})
+	if err := wait.Wait(t.Context(), &cloudformation.DescribeStacksInput{StackName: in.StackName}, stepTimeout); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// read returns a file of the repository.
+func read(t *testing.T, name string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(root + "/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
 }

@@ -23,7 +23,7 @@ const (
 	Blocked    = "blocked"
 )
 
-// All returns every outcome, in the order of the dashboard.
+// All returns every outcome.
 func All() []string {
 	return []string{Completed, Continued, Skipped, Queued, Duplicate, Superseded, Paused, Expired, Stopped, Failed, Lost, OutOfTime, Blocked}
 }

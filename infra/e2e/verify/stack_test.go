@@ -171,10 +171,6 @@ func (v *verification) check(ctx context.Context) error {
 
 func (v *verification) evaluate(report check.Report) error {
 	optional := map[string]string{"versions": "needs a release", "thaw": "needs a reused process"}
-	if v.isRehearsal() {
-		optional["metric"] = "needs CloudWatch"
-		optional["alarms"] = "needs CloudWatch"
-	}
 
 	var err error
 	v.notef("%d passed, %d failed, %d not tried", report.Held, report.Broken, report.NotTried)

@@ -85,7 +85,7 @@ func For(p Parts) Policy {
 	schedules := each(func(j Job) string { return j.Schedule })
 	deliverers := each(func(j Job) string { return j.Deliverer })
 	groups := each(func(j Job) string { return j.Logs })
-	for _, g := range groups { // DescribeMetricFilters needs the plain ARN; FilterLogEvents needs ARN:*
+	for _, g := range groups { // allow both forms of a log group's ARN
 		groups = append(groups, g+":*")
 	}
 	queues := append(each(func(j Job) string { return j.Failed }), each(func(j Job) string { return j.Undelivered })...)
@@ -117,11 +117,8 @@ func For(p Parts) Policy {
 			Condition: map[string]map[string][]string{"StringEquals": {"iam:PassedToService": {"scheduler.amazonaws.com"}}},
 		},
 		{Why: "read the settings of the dead-letter queues", Action: []string{"sqs:GetQueueAttributes"}, Resource: queues},
-		{Why: "read logs and metric filters", Action: []string{"logs:DescribeMetricFilters", "logs:FilterLogEvents"}, Resource: groups},
-		{
-			Why:    "test filters and read metrics and alarms; these actions require a wildcard resource",
-			Action: []string{"logs:TestMetricFilter", "cloudwatch:GetMetricData", "cloudwatch:DescribeAlarms"}, Resource: []string{"*"},
-		},
+		{Why: "read the logs of the test runs", Action: []string{"logs:FilterLogEvents"}, Resource: groups},
+		{Why: "read the alarms; this action requires a wildcard resource", Action: []string{"cloudwatch:DescribeAlarms"}, Resource: []string{"*"}},
 	}
 
 	policy := Policy{Version: "2012-10-17"}

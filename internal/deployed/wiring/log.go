@@ -57,7 +57,7 @@ func RunLogger() *slog.Logger {
 	return newRunLogger(freshLine{os.Stdout}, os.Getenv("AWS_LAMBDA_LOG_LEVEL"))
 }
 
-// newRunLogger is like [Logger] but always writes JSON, which metric filters require.
+// newRunLogger is like [Logger] but always writes JSON, which `solotick check` and metric filters require.
 //
 // Lambda drops lines below the function's log level, so INFO records are raised to that level.
 // Otherwise successful runs would not be counted, and an alarm would fire.

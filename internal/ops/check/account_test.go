@@ -60,11 +60,9 @@ type account struct {
 	scp       func(keys map[string][]string) bool // service control policy; nil allows everything
 	publisher singleton.Publisher
 
-	handlers  map[string]singleton.Work // by function; the default returns immediately
-	filters   []logtypes.MetricFilter   // the metric filters that every log group has
-	evaluates bool                      // whether TestMetricFilter is supported
-	alarms    []metrictypes.MetricAlarm
-	topics    map[string]fakeTopic // by ARN
+	handlers map[string]singleton.Work // by function; the default returns immediately
+	alarms   []metrictypes.MetricAlarm
+	topics   map[string]fakeTopic // by ARN
 
 	crash        string // name of a function that fails during init
 	detectsLoops string // name of a function with RecursiveLoop set to Terminate
@@ -81,18 +79,13 @@ func newAccount(t *testing.T) *account {
 	a := &account{
 		T: t, db: locktest.New(), roles: map[string]iamPolicy{}, statements: map[string]string{}, functions: map[string]*lambda.GetFunctionConfigurationOutput{},
 		onFailure: map[string]*lambda.GetFunctionEventInvokeConfigOutput{}, handlers: map[string]singleton.Work{}, queues: map[string]bool{}, deny: map[string]bool{},
-		schedules: map[string]*scheduler.GetScheduleOutput{}, logs: map[string][]logtypes.FilteredLogEvent{}, evaluates: true,
+		schedules: map[string]*scheduler.GetScheduleOutput{}, logs: map[string][]logtypes.FilteredLogEvent{},
 		manifest: manifest.Manifest{Table: manifest.Table{Name: lockTable, PartitionKey: "pk", SortKey: "sk", TTLAttribute: "expires"}, Bus: "bus"},
 	}
 	if err := locktest.CreateTable(t.Context(), a.db.Client(), lockTable, "pk", "sk"); err != nil {
 		t.Fatal(err)
 	}
 	a.setTTL(true)
-	for metric, pattern := range patterns {
-		a.filters = append(a.filters, logtypes.MetricFilter{FilterPattern: &pattern, MetricTransformations: []logtypes.MetricTransformation{{
-			MetricName: &metric, MetricNamespace: aws.String("Solotick/" + stack), MetricValue: aws.String("1"),
-		}}})
-	}
 	a.alarms = []metrictypes.MetricAlarm{{AlarmName: aws.String("failed"), Namespace: aws.String("Solotick/" + stack), AlarmActions: []string{alarmTopic}, ActionsEnabled: aws.Bool(true), StateValue: metrictypes.StateValueOk}}
 	a.topics = map[string]fakeTopic{alarmTopic: subscribed(confirmed)}
 	a.add(job.Spec{Name: "report", Schedule: "cron(0 2 * * ? *)", TimeZone: "Europe/Berlin", Lease: 30 * time.Second, Timeout: 5 * time.Minute, Retries: 1})
@@ -219,28 +212,24 @@ var untestable = map[string]bool{"two-tables": true, "versions": true}
 // no other check may fail.
 func (a *account) want(check, job string, words ...string) {
 	a.Helper()
+	failsForAllJobs := check == "fires"
 	found := 0
 	for _, f := range a.check() {
 		switch {
-		case f.Check == check && (f.Job == job || a.affectsAllJobs(check)):
+		case f.Check == check && (f.Job == job || failsForAllJobs):
 			found++
 			for _, word := range words {
 				if f.Result != Broken || !strings.Contains(f.Text(), word) {
 					a.Errorf("%s of %q: got %s (%s), want broken with %q", check, f.Job, f.Result, f.Text(), word)
 				}
 			}
-		case f.Result == Broken || f.Result == NotTried && !untestable[f.Check] && f.Job == "" && check != "filters":
+		case f.Result == Broken || f.Result == NotTried && !untestable[f.Check] && f.Job == "":
 			a.Errorf("%s of %q is %s: %s", f.Check, f.Job, f.Result, f.Text())
 		}
 	}
 	if found == 0 {
 		a.Errorf("got no %s finding for %q", check, job)
 	}
-}
-
-// affectsAllJobs reports whether the named check fails for every job when a test injects its fault.
-func (a *account) affectsAllJobs(check string) bool {
-	return check == "filters" || check == "fires" || check == "metric"
 }
 
 // items returns the lock table's items, sorted by key.

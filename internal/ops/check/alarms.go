@@ -16,40 +16,21 @@ const alarmGrace = time.Hour
 
 // checkAlarms verifies the alarms on the stack's metrics, and looks for silent topics.
 func checkAlarms(ctx context.Context, s *Stack) Finding {
-	evaluated := s.evaluatesFilters()
 	all, err := s.alarms(ctx)
-
-	var f Finding
-	switch {
-	case !evaluated:
-		f = notTried(noFilters)
-	case err != nil:
+	if err != nil {
 		return requestFailed(err, "cloudwatch:DescribeAlarms")
-	case len(all) == 0:
+	}
+	if len(all) == 0 {
 		return notTried("the stack has no alarms: add cdk.NewMonitoring")
-	default:
-		f = s.evaluateAlarms(all)
 	}
 
+	f := s.evaluateAlarms(all)
 	if !s.AllowSilentAlarms {
 		for _, note := range s.inspectTopics(ctx, all) {
 			f = f.withNote(note)
 		}
 	}
 	return f
-}
-
-// evaluatesFilters returns false if the endpoint is known to ignore metric filters, as emulators do.
-func (s *Stack) evaluatesFilters() bool {
-	for _, j := range s.Jobs {
-		if j.Found != nil {
-			continue
-		}
-		if f := j.filters(); f.Result == Held && !f.evaluated {
-			return false
-		}
-	}
-	return true
 }
 
 // evaluateAlarms verifies that the alarms have data and actions. A firing alarm passes, except for
@@ -77,7 +58,7 @@ func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm) Finding {
 		d.add("every alarm to have data an hour after its warm-up", "no data for "+strings.Join(withoutData, " and "))
 	}
 	if len(off) > 0 {
-		d.add("every alarm to have an action (set MonitoringProps.Topic or the AlarmTopic parameter)", "no enabled action for "+strings.Join(off, " and "))
+		d.add("every alarm to have an action", "no enabled action for "+strings.Join(off, " and "))
 	}
 
 	verified := "has an action"
@@ -108,12 +89,11 @@ func (s *Stack) alarms(ctx context.Context) (all []metrictypes.MetricAlarm, _ er
 }
 
 // reportsStoppedObserver reports whether the alarm is a firing observer alarm. A new deployment needs
-// no exception, because every release gives that alarm a warm-up period, in which it cannot fire.
+// no exception, because that alarm has a warm-up period, in which it cannot fire.
 func reportsStoppedObserver(a metrictypes.MetricAlarm) bool {
 	// The alarm's name is generated, and a user's alarm can have the same metric, so use the link to
-	// the runbook. Release 2 gives the section's heading instead.
-	description := aws.ToString(a.AlarmDescription)
-	isObserver := strings.Contains(description, "operations.md#alarm-observer") || strings.Contains(description, `"Alarm: observer"`)
+	// the runbook.
+	isObserver := strings.Contains(aws.ToString(a.AlarmDescription), "operations.md#alarm-observer")
 	return isObserver && a.StateValue == metrictypes.StateValueAlarm
 }
 
@@ -133,3 +113,6 @@ func (s *Stack) hasAlarm(a metrictypes.MetricAlarm) bool {
 		return q.MetricStat != nil && q.MetricStat.Metric != nil && aws.ToString(q.MetricStat.Metric.Namespace) == s.namespace()
 	})
 }
+
+// namespace returns the stack's CloudWatch metric namespace, which must match cdk.Namespace.
+func (s *Stack) namespace() string { return "Solotick/" + s.Name }

@@ -19,13 +19,12 @@ func TestOnlyFiringObserverAlarmFails(t *testing.T) {
 		age         time.Duration
 		want        string
 	}{
-		"firing":              {observer, types.StateValueAlarm, 31 * time.Minute, Broken},
-		"firing in release 2": {`Runbook: docs/operations.md, "Alarm: observer".`, types.StateValueAlarm, time.Hour, Broken},
-		"recovered":           {observer, types.StateValueOk, time.Hour, Held},
-		"new, without data":   {observer, types.StateValueInsufficientData, 31 * time.Minute, Held},
-		"updated and firing":  {observer, types.StateValueAlarm, time.Minute, Broken},
-		"a job's alarm":       {runbook + "#alarm-failed", types.StateValueAlarm, time.Hour, Held},
-		"a user's alarm":      {"The observer is slow.", types.StateValueAlarm, time.Hour, Held},
+		"firing":             {observer, types.StateValueAlarm, 31 * time.Minute, Broken},
+		"recovered":          {observer, types.StateValueOk, time.Hour, Held},
+		"new, without data":  {observer, types.StateValueInsufficientData, 31 * time.Minute, Held},
+		"updated and firing": {observer, types.StateValueAlarm, time.Minute, Broken},
+		"another alarm":      {runbook + "#alarm-history", types.StateValueAlarm, time.Hour, Held},
+		"a user's alarm":     {"The observer is slow.", types.StateValueAlarm, time.Hour, Held},
 	} {
 		inAccount(t, name, func(a *account) {
 			alarm := &a.alarms[0]

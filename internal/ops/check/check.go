@@ -51,8 +51,6 @@ func All() []Check {
 		{Name: "function", Promise: "the function matches the stack, starts, and skips a completed tick", Job: checkFunction},
 		{Name: "fires", Promise: "the schedule's role can invoke the function", Job: checkFires, Applies: hasTrigger},
 		{Name: "thaw", Promise: "the function works after Lambda freezes and thaws it", Job: checkThaw},
-		{Name: "filters", Promise: "the metric filters match the run logs", Job: checkFilters},
-		{Name: "metric", Promise: "a run appears in the metrics", Job: checkMetric},
 		{Name: "alarms", Promise: "the alarms are evaluated and have actions", Stack: checkAlarms},
 	}
 }

@@ -173,21 +173,11 @@ func TestChecksDetectInjectedFaults(t *testing.T) {
 		"retries that do not end in the queue": {
 			func(a *account) { a.onFailure["f-report:$LATEST"].DestinationConfig = nil }, "dead-letters", "report", []string{"ACCOUNT:failed-report; got none"},
 		},
-		"a log group whose lines no filter matches": {
-			func(a *account) {
-				for _, f := range a.filters {
-					*f.FilterPattern = `{ $.message = "job done" }`
-				}
-			}, "filters", "report", []string{"Runs filter to count"},
-		},
 		"a function that does not start": {
 			func(a *account) { delete(a.handlers, "f-report"); a.crash = "f-report" }, "function", "report", []string{"SOLOTICK_LOCK_TABLE is not set"},
 		},
 		"a schedule that does not fire": {
 			func(a *account) { a.deny["Deliver"] = true }, "fires", "report", []string{"4m0s; got none", "logs:CreateLogStream", "logs:PutLogEvents"},
-		},
-		"a line that is not counted": {
-			func(a *account) { a.deny["Count"] = true }, "metric", "report", []string{"Runs", "duplicate", "5m0s", "got no data"},
 		},
 		"an alarm without data": {
 			func(a *account) { a.alarms[0].StateValue = "INSUFFICIENT_DATA" }, "alarms", "", []string{"no data for failed"},

@@ -45,7 +45,7 @@ func checkContinues(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 	case isPlayground(j.functionErr):
 		return notTried("`solotick up` has a built-in observer: check a deployed stack")
 	case o == nil || j.ObserverRule == "":
-		return broken("an observer that continues the job (deploy it with the current CDK constructs)", "none")
+		return broken("an observer that continues the job", "none")
 	case o.functionErr != nil:
 		return readFailed("the observer "+o.Function, o.functionErr, "lambda:GetFunctionConfiguration")
 	}
@@ -79,7 +79,7 @@ func checkContinues(ctx context.Context, s *Stack, j *InspectedJob) Finding {
 		}
 	}
 	periodic := s.observerSchedule(ctx, j)
-	result := held("the observer %s can invoke the job's function, and both functions allow recursive invocations%s", o.Function, periodic.Seen)
+	result := held("the observer %s can invoke the job's function, and both functions allow recursive invocations", o.Function)
 	denied := s.simulate(ctx, o, []access{invoke(forbidden)}, false)
 	rule := s.observerRule(ctx, j)
 	for _, f := range []Finding{allowed, denied, rule, periodic} {
@@ -126,7 +126,7 @@ func (s *Stack) observerRule(ctx context.Context, j *InspectedJob) Finding {
 
 // observerSchedule verifies the observer's periodic schedule, which lets it resume an unfinished
 // tick after a failed run or a lost event. It also verifies that the observer can read the job's
-// schedule. An older stack passes with a remark in Seen.
+// schedule.
 func (s *Stack) observerSchedule(ctx context.Context, j *InspectedJob) Finding {
 	what := "the schedule " + j.ObserverSchedule
 	out, err := s.AWS.Scheduler.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &j.ObserverSchedule})
@@ -138,8 +138,8 @@ func (s *Stack) observerSchedule(ctx context.Context, j *InspectedJob) Finding {
 	target := cmp.Or(out.Target, &schedulertypes.Target{})
 	s.compareARN(&d, what+" to target", s.arn("lambda", "function:"+j.Observer), aws.ToString(target.Arn))
 	var in overdue.Input
-	if json.Unmarshal([]byte(aws.ToString(target.Input)), &in) != nil || in.Schedules == nil {
-		return d.or(held("; deploy with the current CDK constructs, so that it retries every minute and starts undelivered ticks only while the schedule is enabled"))
+	if input := aws.ToString(target.Input); json.Unmarshal([]byte(input), &in) != nil {
+		d.add("a list of jobs in the input of "+what, orNone(input))
 	}
 	d.compare(what+" to have the expression", "rate(1 minute)", aws.ToString(out.ScheduleExpression))
 	if !hasTrigger(j) {
@@ -147,9 +147,7 @@ func (s *Stack) observerSchedule(ctx context.Context, j *InspectedJob) Finding {
 	}
 	d.compare("the job's schedule in the input of "+what, j.Schedule, in.Schedules[j.Spec.Name])
 	getSchedule := access{actions: []string{"scheduler:GetSchedule"}, resource: s.arn("scheduler", "schedule/default/"+j.Schedule), label: "the job's schedule"}
-	read := s.simulate(ctx, j.observer, []access{getSchedule}, true)
-	read.Seen = ""
-	return d.or(read)
+	return d.or(s.simulate(ctx, j.observer, []access{getSchedule}, true))
 }
 
 // hasTrigger reports false for a job with After, which only the observer starts.

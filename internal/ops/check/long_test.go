@@ -77,19 +77,6 @@ func TestContinuesChecksOnlyLongJobs(t *testing.T) {
 	})
 }
 
-func TestContinuesAcceptsOlderStack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := newAccount(t)
-		a.addPartitioned()
-		s := a.schedules["s-observer"]
-		s.ScheduleExpression, s.Target.Input = new("rate(10 minutes)"), new(`{"overdue": []}`)
-		a.change("observer", "GetSchedule", "ListSchedules")
-		if found := a.check("continues"); len(found) != 1 || found[0].Result != Held || !strings.Contains(found[0].Seen, "current CDK constructs") {
-			t.Errorf("%+v", found)
-		}
-	})
-}
-
 func TestLongJobFaultsAreDetected(t *testing.T) {
 	slow.SkipIfShort(t)
 	for _, test := range []struct {
@@ -114,6 +101,7 @@ func TestLongJobFaultsAreDetected(t *testing.T) {
 		{"continues", "target", func(a *account) { a.schedules["s-observer"].Target = nil }},
 		{"continues", "scheduler:GetSchedule", func(a *account) { a.change("observer", "GetSchedule", "ListSchedules") }},
 		{"continues", "rate(1 hour)", func(a *account) { a.schedules["s-observer"].ScheduleExpression = new("rate(1 hour)") }},
+		{"continues", "not JSON", func(a *account) { a.schedules["s-observer"].Target.Input = new("not JSON") }},
 		{"continues", "input", func(a *account) { a.schedules["s-observer"].Target.Input = new(`{"schedules": {}}`) }},
 		{"lock-role", "LOCK#split#p99", func(a *account) { a.change("split", "#p??", "#p0?") }},
 		{"function", "SOLOTICK_EVENT_BUS", func(a *account) { delete(a.functions["f-split"].Environment.Variables, "SOLOTICK_EVENT_BUS") }},
@@ -141,7 +129,7 @@ func TestRunDoesNotDisturbOpenTick(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		before := a.items()
-		for _, f := range a.check("function", "fires", "filters") {
+		for _, f := range a.check("function", "fires") {
 			if f.Result != Held {
 				t.Errorf("%s of %q: %s", f.Check, f.Job, f.Text())
 			}

@@ -13,26 +13,15 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
-	metrictypes "github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	logtypes "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/ops/logfilter"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
-
-// patterns copies the constructs' filter patterns. infra/e2e tests the originals.
-var patterns = map[string]string{
-	"Runs":        `{ ($.message = "run ended" || $.msg = "run ended") && $.outcome = "*" }`,
-	"Alive":       `{ ($.message = "run ended" || $.msg = "run ended") && ($.outcome = "completed" || $.outcome = "paused") }`,
-	"TakenOver":   `{ ($.message = "run ended" || $.msg = "run ended") && $.takeover.token > 0 }`,
-	"WaitedMs":    `{ ($.message = "run ended" || $.msg = "run ended") && $.waited_ms >= 0 }`,
-	"Unpublished": `{ $.message = "events not published" || $.msg = "events not published" }`,
-}
 
 // run invokes a function. Each function has a single log stream.
 func (a *account) run(ctx context.Context, function string, input []byte) (singleton.Result, error) {
@@ -143,43 +132,6 @@ func (a *account) FilterLogEvents(_ context.Context, in *cloudwatchlogs.FilterLo
 		}
 	}
 	return out, a.allowed("FilterLogEvents")
-}
-
-func (a *account) DescribeMetricFilters(context.Context, *cloudwatchlogs.DescribeMetricFiltersInput, ...func(*cloudwatchlogs.Options)) (*cloudwatchlogs.DescribeMetricFiltersOutput, error) {
-	return &cloudwatchlogs.DescribeMetricFiltersOutput{MetricFilters: a.filters}, a.allowed("DescribeMetricFilters")
-}
-
-func (a *account) TestMetricFilter(_ context.Context, in *cloudwatchlogs.TestMetricFilterInput, _ ...func(*cloudwatchlogs.Options)) (*cloudwatchlogs.TestMetricFilterOutput, error) {
-	if !a.evaluates {
-		return nil, apiError("UnknownOperationException")
-	}
-	f, err := logfilter.Parse(*in.FilterPattern)
-	if err != nil {
-		return nil, err
-	}
-	out := &cloudwatchlogs.TestMetricFilterOutput{}
-	for i, text := range in.LogEventMessages {
-		if l, err := logfilter.Read([]byte(text)); err == nil && f(l) {
-			out.Matches = append(out.Matches, logtypes.MetricFilterMatchRecord{EventNumber: int64(i + 1)})
-		}
-	}
-	return out, a.allowed("TestMetricFilter")
-}
-
-// GetMetricData counts a job's runs with the requested outcome. A run appears after one
-// minute.
-func (a *account) GetMetricData(_ context.Context, in *cloudwatch.GetMetricDataInput, _ ...func(*cloudwatch.Options)) (*cloudwatch.GetMetricDataOutput, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	dimensions := in.MetricDataQueries[0].MetricStat.Metric.Dimensions
-	n := 0.0
-	for _, e := range a.logs["/logs/"+*dimensions[0].Value] {
-		at := time.UnixMilli(*e.Timestamp)
-		if strings.Contains(*e.Message, `"outcome":"`+*dimensions[1].Value+`"`) && !at.Before(*in.StartTime) && time.Since(at) > time.Minute && !a.deny["Count"] {
-			n++
-		}
-	}
-	return &cloudwatch.GetMetricDataOutput{MetricDataResults: []metrictypes.MetricDataResult{{Values: []float64{n}}}}, a.allowed("GetMetricData")
 }
 
 func (a *account) DescribeAlarms(context.Context, *cloudwatch.DescribeAlarmsInput, ...func(*cloudwatch.Options)) (*cloudwatch.DescribeAlarmsOutput, error) {

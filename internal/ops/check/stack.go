@@ -60,11 +60,8 @@ type Services struct {
 		sns.ListSubscriptionsByTopicAPIClient
 		GetTopicAttributes(context.Context, *sns.GetTopicAttributesInput, ...func(*sns.Options)) (*sns.GetTopicAttributesOutput, error)
 	}
-	Logs    LogsClient
-	Metrics interface {
-		GetMetricData(context.Context, *cloudwatch.GetMetricDataInput, ...func(*cloudwatch.Options)) (*cloudwatch.GetMetricDataOutput, error)
-		DescribeAlarms(context.Context, *cloudwatch.DescribeAlarmsInput, ...func(*cloudwatch.Options)) (*cloudwatch.DescribeAlarmsOutput, error)
-	}
+	Logs    cloudwatchlogs.FilterLogEventsAPIClient
+	Metrics cloudwatch.DescribeAlarmsAPIClient
 
 	config aws.Config // for other Lambda requests, which share the pacing of the client above
 }
@@ -128,7 +125,6 @@ type InspectedJob struct {
 	// These results are computed once and shared between checks.
 	invoked   func() testRun // direct invocation with a completed tick
 	scheduled func() testRun // scheduled invocation with the same tick
-	filters   func() filterResult
 }
 
 // errNoSchedule marks a job without a schedule, which `solotick up` allows.
@@ -315,7 +311,6 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 	for _, j := range s.Jobs {
 		j.invoked = once(func() testRun { return s.invoke(ctx, j) })
 		j.scheduled = once(func() testRun { return s.fire(ctx, j) })
-		j.filters = once(func() filterResult { return s.tryFilters(ctx, j) })
 	}
 
 	for _, c := range checks {

@@ -175,19 +175,3 @@ func TestAllowSilentAlarmsSuppressesWarning(t *testing.T) {
 		a.wantSilent(s, nil)
 	})
 }
-
-func TestSilentTopicWarnsIfAlarmsAreNotEvaluated(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := newAccount(t)
-		a.topics[alarmTopic] = subscribed()
-		a.evaluates = false
-
-		s := a.readStack(a.services())
-		if f := a.runChecks(s, "alarms")[0]; f.Result != NotTried {
-			t.Errorf("got %+v, want not tried", f)
-		}
-		if s.silentTopics[alarmTopic] != noSubscriber {
-			t.Errorf("got the silent topics %v", s.silentTopics)
-		}
-	})
-}

@@ -24,7 +24,7 @@ func SendTestAlert(ctx context.Context, c *operator.Client, j catalog.Job) error
 		observer = installation.Observer
 	}
 	if observer == "" {
-		return fmt.Errorf("stack %s lists no observer that publishes alert events: set MonitoringProps.Shared, and deploy the observer and the manifest in one stack with the current constructs", c.Stack)
+		return fmt.Errorf("stack %s lists no observer that publishes alert events: call NewMonitoring, and deploy the observer and the manifest in one stack", c.Stack)
 	}
 	input, err := json.Marshal(installation.TestAlert{Test: &installation.TestedJob{Job: j.Name(), Function: j.Function}})
 	if err != nil {

@@ -143,7 +143,6 @@ var moveDrills = []drillPlan{
 		d.copyFromOldTable()
 	}},
 	{name: "region", kinds: adoptedKinds + stackKinds, keepsPause: true, steps: (*drill).moveRegion},
-	{name: "template", kinds: "stack", keepsPause: true, steps: (*drill).leaveTemplate},
 }
 
 func (d *drill) moveSection(heading string) *manualSection {
@@ -393,31 +392,4 @@ func (d *drill) moveRegion() {
 	d.wait()
 
 	d.recordWorkOfDisabledJob()
-}
-
-// leaveTemplate migrates a job whose handler reads since.
-func (d *drill) leaveTemplate() {
-	s := readSection(d.T, "../infra/template/README.md", "Migrate to the installation")
-	names := placeholders{"OLD": "old", "JOB": "report", "FUNCTION": "report"}
-	d.oldLock = d.lock()
-	d.disable()
-	d.do(s.next("pause", names))
-	d.wantStatus(d.status(), d.data.lastDone(), true)
-
-	d.inStack = false
-	d.disabled = false // the function has no trigger yet
-	d.moveOn()
-	d.f = simulation.Function{Name: "report", Spec: `{"maxAge":"1m"}`}
-	d.deploy()
-	d.wait()
-	d.do(s.next("--start-from", names))
-	d.wantStatus(d.status(), d.data.lastDone(), false)
-	if d.wasPaused {
-		d.do("pause report --reason earlier")
-	}
-
-	d.f.Schedule = d.schedule
-	d.f.Scheduler = true
-	d.f.Input = `{"tick":"<aws.scheduler.scheduled-time>"}`
-	d.convert(`{"policy":"skip_when_alive","maxAge":"6h","finishWithin":"1h"}`)
 }

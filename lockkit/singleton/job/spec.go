@@ -90,11 +90,6 @@ const (
 // and depends on the kind of function. Lambda enforces that limit at deployment.
 const LongestTimeout = 24 * time.Hour
 
-// LongestAlarm is the longest ExpectedInterval that a metric alarm can monitor, because
-// CloudWatch evaluates at most seven days. To monitor a longer interval, read the last
-// completed tick from the lock item.
-const LongestAlarm = 6 * 24 * time.Hour
-
 // Defaults for unset fields of a Spec.
 const (
 	DefaultLease = 30 * time.Second

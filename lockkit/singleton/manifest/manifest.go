@@ -66,7 +66,7 @@ type Job struct {
 	// the name of Observer's schedule.
 	ObserverRule     string `json:"observer_rule,omitempty"`
 	ObserverSchedule string `json:"observer_schedule,omitempty"`
-	// NoMetrics reports that the job uses shared monitoring, which has no per-job metrics.
+	// NoMetrics reports that an observer sends the job's alerts. The name is stored; do not change it.
 	NoMetrics bool `json:"no_metrics,omitempty"`
 	// AlertAfter is the value of SOLOTICK_ALERT_AFTER: the age at which an uncompleted tick pages. It is
 	// zero if the default rule applies.
