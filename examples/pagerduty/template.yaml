@@ -33,7 +33,7 @@ Parameters:
     Type: String
     Default: https://events.pagerduty.com/v2/enqueue
   Bus:
-    Description: Event bus of the installation, or of a stack with shared monitoring
+    Description: Event bus of the installation, or of a project stack
     Type: String
     Default: solotick
   AlarmPrefix:

@@ -112,7 +112,7 @@ func (p *MonitoringProps) check() error {
 	return nil
 }
 
-// dashboard queries the observer's log, so it needs no per-job metrics.
+// dashboard queries the observer's log, because metrics would cost money for each job.
 func (m *Monitoring) dashboard(o *Observer) awscloudwatch.Dashboard {
 	d := awscloudwatch.NewDashboard(m.Construct, jsii.String("Dashboard"), &awscloudwatch.DashboardProps{Start: jsii.String("-P1D")})
 	query := func(title, message string, view awscloudwatch.LogQueryVisualizationType, height int, lines ...string) {

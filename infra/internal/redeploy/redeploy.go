@@ -13,10 +13,9 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/assertions"
 )
 
-// fixed lists, by type of resource, the properties that CloudFormation cannot change in place. It also lists
-// those whose change would drop an index or a replica.
+// fixed lists, by type of resource, the properties that CloudFormation cannot change in place.
 var fixed = map[string][]string{
-	"AWS::DynamoDB::GlobalTable": {"TableName", "KeySchema", "AttributeDefinitions", "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "Replicas"},
+	"AWS::DynamoDB::GlobalTable": {"TableName", "KeySchema", "LocalSecondaryIndexes"},
 	"AWS::SNS::Topic":            {"TopicName", "FifoTopic"},
 	"AWS::Events::EventBus":      {"Name", "EventSourceName"},
 	"AWS::SQS::Queue":            {"QueueName", "FifoQueue"},

@@ -26,11 +26,14 @@ func TestDeleteCanaryDeletesOnlyACanarysStack(t *testing.T) {
 	})
 }
 
-func TestInstalledReportsACloneWithAKeyAsDevel(t *testing.T) {
+func TestInstalledReadsStoredSpellingOfDevel(t *testing.T) {
 	withFake(t, func(f *fake) {
 		f.check(f.install(f.Context(), setting(installation.TableKey, keyA)))
 		s := f.stacks[installation.Name]
-		s.Outputs = append(s.Outputs, stacktypes.Output{OutputKey: new(installation.LayerOutput), OutputValue: new("layer")})
+		s.Outputs = append(s.Outputs,
+			stacktypes.Output{OutputKey: new(installation.LayerOutput), OutputValue: new("layer")},
+			stacktypes.Output{OutputKey: new(installation.VersionOutput), OutputValue: new("v0.0.1-devel")},
+		)
 		got, err := f.account.Installed(f.Context())
 		if want := objectKey("observer", nil); err != nil || got.Version != devel || got.ObserverKey != want {
 			t.Errorf("got %+v and %v, want version %s and the key %s", got, err, devel, want)

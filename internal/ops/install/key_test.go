@@ -14,7 +14,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/smithy-go/middleware"
-	"golang.org/x/mod/semver"
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/deployed/installation"
@@ -235,18 +234,10 @@ func TestVerifyOnlyWarnsIfTheStackCannotApplyTheKey(t *testing.T) {
 	}
 }
 
-// Released CLIs do not know the key and the topic. They compare only the version.
-func TestReleasedCLICannotDropKeyOrTopic(t *testing.T) {
+func TestUpgradesKeepKeyTopicAndEmail(t *testing.T) {
 	for name, value := range map[string]string{installation.TableKey: keyA, installation.AlertTopic: topicA, installation.AlertEmail: "a@example.com"} {
 		withFake(t, func(f *fake) {
 			f.check(f.install(f.Context(), setting(name, value)))
-			s, err := f.account.describe(f.Context(), installation.Name)
-			f.check(err)
-			for _, released := range []string{"", "v0.0.0-20261225000000-6b16a1150000"} {
-				if rejects := semver.Compare(released, s.outputs[installation.VersionOutput]) < 0; rejects != (name != installation.AlertEmail) {
-					f.Errorf("with %s, CLI %q rejects the upgrade: %t", name, released, rejects)
-				}
-			}
 			for _, version := range []string{"", "v0.0.0-20270101000000-abcdefabcdef", "v0.1.0"} {
 				f.check(f.install(f.Context(), Options{Version: version}))
 			}

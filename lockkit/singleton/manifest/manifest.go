@@ -26,7 +26,7 @@ type Manifest struct {
 	// if unknown.
 	Version string `json:"version,omitempty"`
 	// Alerts is the name of the observer that publishes the jobs' alerts as events. It is empty
-	// unless the stack has shared monitoring.
+	// unless the stack calls NewMonitoring.
 	Alerts string `json:"alerts,omitempty"`
 	// Retention is how long the history is kept. Only `solotick up` sets it, because the local
 	// retention depends on --speed.
