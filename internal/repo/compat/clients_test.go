@@ -4,9 +4,7 @@ package compat
 
 import (
 	"bytes"
-	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"testing"
 )
@@ -25,19 +23,10 @@ func clientVersion(t *testing.T, manifest []byte) string {
 	return string(match[1])
 }
 
-func readSource(t *testing.T, file string) []byte {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(repository, file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return text
-}
-
 // pip does not install a wheel over one of the same version, so users would keep the old client.
 func TestChangedClientHasNewVersion(t *testing.T) {
 	for _, manifest := range clientManifests {
-		version := clientVersion(t, readSource(t, manifest))
+		version := clientVersion(t, readFile(t, repository, manifest))
 		released := clientVersion(t, output(t, repository, "git", "show", latest+":"+manifest))
 		changed := output(t, repository, "git", "diff", "--name-only", latest, "--", path.Dir(manifest))
 		if version == released && len(changed) > 0 {
@@ -50,7 +39,7 @@ func TestChangedClientHasNewVersion(t *testing.T) {
 func TestClientsHaveLicense(t *testing.T) {
 	for _, manifest := range clientManifests {
 		file := path.Join(path.Dir(manifest), "LICENSE")
-		if !bytes.Equal(readSource(t, file), readSource(t, "LICENSE")) {
+		if !bytes.Equal(readFile(t, repository, file), readFile(t, repository, "LICENSE")) {
 			t.Errorf("%s differs from LICENSE: copy it again", file)
 		}
 	}

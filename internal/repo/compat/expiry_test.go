@@ -18,9 +18,10 @@ func TestClockExpiryReplacesHoldersOfReleases(t *testing.T) {
 		t.Fatalf("no recorded releases: %v", err)
 	}
 
-	tables := jsonContract("tables.json", writeTables, expireHolders)
 	for _, file := range files {
-		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { tables.check(t, file) })
+		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
+			expireHolders(t, decode[map[string]snapshot](t, readFile(t, file)))
+		})
 	}
 }
 

@@ -145,7 +145,7 @@ func readInterrupted(t *testing.T, recorded map[string]interrupted) {
 				x.observe(time.Hour)
 				x.wantCompleted(s.observed)
 			},
-			"released observer": func(x *export) {
+			"queued continuations": func(x *export) {
 				for _, event := range left.Sent {
 					tick, err := events.Decode(event, time.Now())
 					x.must(err)

@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	awsenv.ClearLocal()
+	awsenv.Clear()
 	m.Run()
 }

@@ -7,7 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,6 +41,15 @@ func list(t *testing.T, dir string, args ...string) []listed {
 		}
 		all = append(all, p)
 	}
+}
+
+func readFile(t *testing.T, path ...string) []byte {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
 }
 
 // output runs a program in dir, and returns its standard output.

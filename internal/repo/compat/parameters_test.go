@@ -47,7 +47,7 @@ func readParameters(t *testing.T, recorded parameters) {
 	for _, problem := range regressions("manifest", plain(t, recorded.Results), readManifest(t, recorded.Stored)) {
 		t.Error(problem)
 	}
-	for i, p := range writeParameters(t).Stored { // released CLIs read these parameter names
+	for i, p := range writeParameters(t).Stored { // a deployed stack has these names
 		if i < len(recorded.Stored) && p.Name != recorded.Stored[i].Name {
 			t.Errorf("parameter %s is now %s", recorded.Stored[i].Name, p.Name)
 		}

@@ -21,13 +21,13 @@ func TestRecordDeletesOnlySupersededRecordings(t *testing.T) {
 		file, older, newer string
 		kept               bool
 	}{
-		"order of events":  {file: "tables.json", older: `{"a": {"events": [1, 2]}}`, newer: `{"a": {"events": [2, 1]}}`},
-		"missing event":    {file: "tables.json", older: `{"a": {"events": [1, 1]}}`, newer: `{"a": {"events": [1]}}`, kept: true},
-		"order in an item": {file: "tables.json", older: `{"a": {"L": [1, 2]}}`, newer: `{"a": {"L": [2, 1]}}`, kept: true},
-		"other random IDs": {file: "interrupted.json", older: item, newer: withIDs},
-		"another value":    {file: "interrupted.json", older: item, newer: strings.Replace(item, "1}", "2}", 1), kept: true},
-		"empty ID":         {file: "interrupted.json", older: item, newer: strings.Replace(item, "3CC2WNVRCGNMMZIFYZNKQSNFP7", "", 1), kept: true},
-		"another variable": {file: "variables.json", older: `["SOLOTICK_RUN"]`, newer: `["SOLOTICK_JOB"]`, kept: true},
+		"order of events":   {file: "tables.json", older: `{"a": {"events": [1, 2]}}`, newer: `{"a": {"events": [2, 1]}}`},
+		"missing event":     {file: "tables.json", older: `{"a": {"events": [1, 1]}}`, newer: `{"a": {"events": [1]}}`, kept: true},
+		"order in an item":  {file: "tables.json", older: `{"a": {"L": [1, 2]}}`, newer: `{"a": {"L": [2, 1]}}`, kept: true},
+		"other random IDs":  {file: "interrupted.json", older: item, newer: withIDs},
+		"another value":     {file: "interrupted.json", older: item, newer: strings.Replace(item, "1}", "2}", 1), kept: true},
+		"empty ID":          {file: "interrupted.json", older: item, newer: strings.Replace(item, "3CC2WNVRCGNMMZIFYZNKQSNFP7", "", 1), kept: true},
+		"another interface": {file: "variables.json", older: `["SOLOTICK_RUN"]`, newer: `["SOLOTICK_JOB"]`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, contracts := oneRecording(t, c.file, c.older, c.newer)

@@ -55,11 +55,7 @@ func recordRelease(t *testing.T, dir, release string, contracts []contract, pass
 func deleteSuperseded(t *testing.T, older []recording, newer map[string][]byte) error {
 	t.Helper()
 	for _, r := range older {
-		text, err := os.ReadFile(r.path)
-		if err != nil {
-			return err
-		}
-		if !equalExceptChance(t, newer[r.file], text) {
+		if r.stored && !equalExceptChance(t, newer[r.file], readFile(t, r.path)) {
 			continue
 		}
 

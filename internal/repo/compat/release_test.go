@@ -11,53 +11,62 @@ import (
 )
 
 // latest is the latest release, as a Git revision.
-const latest = "fbea92e6"
+const latest = "6cc49702"
 
 var record = flag.String("record", "", "if the checks pass, record the working tree in testdata as this `release`, and delete the recordings that it supersedes")
 
-// A contract is one part of the public interface, recorded in one file per release.
+// A contract is one kind of stored data or one part of the public interface. A release records it in one file.
 type contract struct {
 	file string
+	// stored is set for data, which must open in every later release. An interface binds only the next release.
+	stored bool
 	// write records the current behavior.
 	write func(t *testing.T) []byte
-	// check compares the current behavior with a release's recording.
-	check func(t *testing.T, file string)
+	// check compares the current behavior with a recording.
+	check func(t *testing.T, recording []byte)
 }
 
 func contracts() []contract {
 	return []contract{
-		jsonContract("tables.json", writeTables, readTables),
-		jsonContract("interrupted.json", writeInterrupted, readInterrupted),
-		jsonContract("results.json", writeResults, readResults),
-		jsonContract("documents.json", writeDocuments, readDocuments),
-		jsonContract("parameters.json", writeParameters, readParameters),
-		jsonContract("schemas.json", schemas, readSchemas),
-		jsonContract("variables.json", writeVariables, readVariables),
-		jsonContract("terminal.json", writeTerminal, readTerminal),
+		storedData("tables.json", writeTables, readTables),
+		storedData("interrupted.json", writeInterrupted, readInterrupted),
+		storedData("parameters.json", writeParameters, readParameters),
+		storedData(installationFile, writeInstallation, readInstallation),
+		storedData("up.json", writeUp, readUp),
+		newContract("results.json", writeResults, readResults),
+		newContract("documents.json", writeDocuments, readDocuments),
+		newContract("schemas.json", schemas, readSchemas),
+		newContract("variables.json", writeVariables, readVariables),
+		newContract("terminal.json", writeTerminal, readTerminal),
 	}
 }
 
-// jsonContract returns a contract that is recorded as JSON.
-func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *testing.T, recorded V)) contract {
+func newContract[V any](file string, write func(t *testing.T) V, check func(t *testing.T, recorded V)) contract {
 	return contract{
 		file: file,
 		write: func(t *testing.T) []byte {
 			t.Helper()
 			return formatRecording(t, write(t))
 		},
-		check: func(t *testing.T, file string) {
+		check: func(t *testing.T, recording []byte) {
 			t.Helper()
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			var recorded V
-			if err := json.Unmarshal(text, &recorded); err != nil {
-				t.Fatalf("%s: %v", file, err)
-			}
-			check(t, recorded)
+			check(t, decode[V](t, recording))
 		},
 	}
+}
+
+func storedData[V any](file string, write func(t *testing.T) V, check func(t *testing.T, recorded V)) contract {
+	c := newContract(file, write, check)
+	c.stored = true
+	return c
+}
+
+func decode[V any](t *testing.T, text []byte) (value V) {
+	t.Helper()
+	if err := json.Unmarshal(text, &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
 }
 
 // A recording is one release's file of a contract.
@@ -91,7 +100,11 @@ func recordingsIn(t *testing.T, dir string, contracts []contract) []recording {
 func passes(t *testing.T, r recording) (passed bool) {
 	t.Helper()
 	t.Run(r.release+"/"+r.file, func(t *testing.T) {
-		r.check(t, r.path)
+		if r.stored {
+			r.check(t, readFile(t, r.path))
+		} else {
+			r.check(t, []byte(upgradedRelease(t)[r.file]))
+		}
 		passed = !t.Failed()
 	})
 	return passed
@@ -110,7 +123,13 @@ func TestCompatibleWithReleases(t *testing.T) {
 	}
 }
 
-func TestNoRecordingIsMissing(t *testing.T) {
+func TestOnlyLatestReleaseHasEveryRecording(t *testing.T) {
+	for _, r := range recordingsIn(t, "testdata", contracts()) {
+		if !r.stored && r.release != latest {
+			t.Errorf("%s is not from release %s: update the constant latest", r.path, latest)
+		}
+	}
+
 	for _, c := range contracts() {
 		if _, err := os.Stat(filepath.Join("testdata", latest, c.file)); err != nil {
 			t.Error(err)

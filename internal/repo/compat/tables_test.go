@@ -150,11 +150,7 @@ func (w *world) must(err error) {
 func (w *world) takeSnapshot() { w.left = &snapshot{At: time.Now().UTC(), Items: w.items(locks)} }
 
 // restore writes a snapshot's items to the lock table.
-func (w *world) restore(items []json.RawMessage) {
-	for _, item := range items {
-		w.request("PutItem", `{"TableName":"`+locks+`","Item":`+string(item)+`}`)
-	}
-}
+func (w *world) restore(items []json.RawMessage) { put(w.T, w.db, locks, items) }
 
 // writeTables runs every scenario and records the readers' results.
 func writeTables(t *testing.T) map[string]snapshot {

@@ -3,8 +3,10 @@
 package compat
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -12,6 +14,7 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 )
@@ -118,15 +121,25 @@ func kinds(v any) any {
 // build compiles the current CLI and returns its path.
 func build(t *testing.T) string {
 	t.Helper()
-	// With a constant path, Go links the CLI once instead of once for each release.
-	program, err := filepath.Abs(filepath.Join(repository, "build", "compat", "solotick"))
+	program, err := buildOnce()
 	if err != nil {
 		t.Fatal(err)
 	}
-
-	output(t, repository, "go", "build", "-o", program, "./cmd/solotick")
 	return program
 }
+
+var buildOnce = sync.OnceValues(func() (string, error) {
+	// With a constant path, Go does not link an unchanged CLI again.
+	program, err := filepath.Abs(filepath.Join(repository, "build", "compat", "solotick"))
+	if err != nil {
+		return "", err
+	}
+
+	if out, err := exec.CommandContext(context.Background(), "go", "build", "-o", program, root+"/cmd/solotick").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build the CLI: %w\n%s", err, out)
+	}
+	return program, nil
+})
 
 // solotick runs the CLI, isolated from the user's configuration.
 func solotick(t *testing.T, program string, env []string, args ...string) (out string, code int) {

@@ -5,9 +5,6 @@ package compat
 import (
 	"context"
 	"encoding/json"
-	"net/http"
-	"net/http/httptest"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -65,27 +62,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// request sends raw DynamoDB JSON, so that recordings do not depend on an encoder.
-func (w *world) request(operation, body string) []byte {
-	w.Helper()
-	r := httptest.NewRequestWithContext(w.Context(), http.MethodPost, "/", strings.NewReader(body))
-	r.Header.Set("X-Amz-Target", "DynamoDB_20120810."+operation)
-	response := httptest.NewRecorder()
-	w.db.ServeHTTP(response, r)
-	if response.Code != http.StatusOK {
-		w.Fatalf("%s: %s", operation, response.Body)
-	}
-	return response.Body.Bytes()
-}
-
-func (w *world) items(table string) []json.RawMessage {
-	w.Helper()
-	var page struct{ Items []json.RawMessage }
-	if err := json.Unmarshal(w.request("Scan", `{"TableName":"`+table+`"}`), &page); err != nil {
-		w.Fatal(err)
-	}
-	return page.Items
-}
+func (w *world) items(table string) []json.RawMessage { return scan(w.T, w.db, table) }
 
 // run invokes the job as Lambda would, for the tick at the given offset from the first tick.
 func (w *world) run(after time.Duration, policy job.Policy, work singleton.Work) singleton.Result {

@@ -1,0 +1,151 @@
+//go:build compat
+
+package compat
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"text/template"
+)
+
+// script stands for a function's executable, which synthesis only copies.
+const script = "#!/bin/sh\n"
+
+// project is the input of the templates of `solotick new`.
+type project struct {
+	Name, Variable, Module, Version, ModuleVersion, Checkout string
+	First                                                    bool
+}
+
+func (p project) InCheckout(dir string) string { return filepath.Join(p.Checkout, dir) }
+
+// generate returns the project that the release's `solotick new` creates, for a clone that was updated since.
+func generate(t *testing.T, release tree, name string) tree {
+	t.Helper()
+	p := project{
+		Name: name, Variable: strings.ToUpper(name[:1]) + name[1:], Module: name,
+		Version: "v0.0.0", ModuleVersion: "v0.0.0", Checkout: checkout(t), First: true,
+	}
+	files := tree{
+		"go.sum":                      string(readFile(t, repository, "go.sum")),
+		"infra/go.sum":                string(readFile(t, repository, "infra", "go.sum")),
+		"dist/" + name + "/bootstrap": script,
+	}
+
+	for file, source := range map[string]string{
+		"go.mod": "go.mod", "jobs/" + name + ".go": "settings.go", "jobs/" + name + "_test.go": "settings_test.go",
+		"functions/" + name + "/main.go": "function.go", "functions/" + name + "/main_test.go": "function_test.go",
+		"infra/go.mod": "infra.mod", "infra/cdk.json": "cdk.json", "infra/main.go": "infra.go",
+	} {
+		var text strings.Builder
+		parsed := template.Must(template.New(source).Parse(release["internal/dev/starter/template/"+source+".tmpl"]))
+		if err := parsed.Execute(&text, p); err != nil {
+			t.Fatal(err)
+		}
+		files[file] = text.String()
+	}
+	return files
+}
+
+// synthesize runs the app in the directory infra as the CDK CLI does, with the context of a cdk.json and in that
+// file's directory. Each of the stacks must have a table and a function.
+func synthesize(t *testing.T, dir, config string, stacks ...string) {
+	t.Helper()
+	app := filepath.Join(dir, "app")
+	goCommand(t, dir+"/infra", "build", "-ldflags=-s -w", "-o", app, ".")
+
+	assembly := t.TempDir()
+	settings := decode[map[string]any](t, readFile(t, dir, config))
+	output(t, filepath.Join(dir, filepath.Dir(config)), "env", "CDK_OUTDIR="+assembly, "CDK_CONTEXT_JSON="+show(settings["context"]), app)
+
+	for _, stack := range stacks {
+		text := string(readFile(t, assembly, stack+".template.json"))
+		for _, resource := range []string{"AWS::DynamoDB::", "AWS::Lambda::Function"} {
+			if !strings.Contains(text, resource) {
+				t.Errorf("the stack %s has no %s", stack, resource)
+			}
+		}
+	}
+}
+
+func TestReleasedSampleStackSynthesizes(t *testing.T) {
+	t.Parallel()
+	files := goSamples(t)
+	files["dist/lambda/observer/bootstrap"] = script
+	for name := range files.under("functions") {
+		files["dist/lambda/"+filepath.Dir(name)+"/bootstrap"] = script
+	}
+	dir := files.write(t)
+
+	synthesize(t, dir, "cdk.json", "solotick-dev")
+	goCommand(t, dir+"/infra", "test", "-vet=off", "-ldflags=-s -w", "./cdk") // the examples of the constructs
+}
+
+func TestReleasedProjectWorks(t *testing.T) {
+	t.Parallel()
+	files := generate(t, upgradedRelease(t), "letters")
+	dir := files.write(t)
+
+	buildAndTest(t, dir)
+	invoke(t, build(t), dir, nil, "letters")
+	synthesize(t, dir, "infra/cdk.json", "letters")
+}
+
+func TestReleasedTutorialWorks(t *testing.T) {
+	t.Parallel()
+	release := upgradedRelease(t)
+	files := generate(t, release, "refill")
+	files.save(t, release, "docs/getting-started.md",
+		"jobs/refill.go", "functions/refill/main.go", "functions/refill/main_test.go", "tables.json", "infra/main.go")
+	dir := files.write(t)
+
+	buildAndTest(t, dir)
+	invoke(t, build(t), dir, nil, "refill", "--schema", "tables.json")
+	synthesize(t, dir, "infra/cdk.json", "refill")
+}
+
+func TestReleasedDailyRecipeWorks(t *testing.T) {
+	t.Parallel()
+	release := upgradedRelease(t)
+	files := generate(t, release, "report")
+	header, _, _ := strings.Cut(files["jobs/report.go"], "var Report =")
+	files.save(t, release, "docs/recipes.md", "jobs/report.go", "functions/report/main.go", "functions/report/main_test.go")
+	files["jobs/report.go"] = header + files["jobs/report.go"]
+
+	buildAndTest(t, files.write(t))
+}
+
+// One app has the samples of both guides, because an app takes long to link. Each sample has its own stack.
+func TestReleasedDeploymentGuidesSynthesize(t *testing.T) {
+	t.Parallel()
+	const guide = "docs/deploy.md"
+	release := upgradedRelease(t)
+	files := generate(t, release, "shop")
+	files["cdk.json"] = files["infra/cdk.json"] // the samples' entries are relative to the project
+	files["credit/main.go"] = release["examples/go-job/credit/main.go"]
+	files.save(t, release, "README.md", "refill/main.go")
+	files.save(t, release, guide, "jobs/jobs.go", "infra/jobs.go")
+
+	files["infra/lock.go"] = release.block(t, "docs/lock.md", "<!-- file: infra/main.go -->")
+	files.edit(t, "infra/lock.go", "func main()", "func unusedMain()")
+
+	const stacks = `if err == nil {
+		err = define(awscdk.NewStack(app, jsii.String("lock"), nil))
+	}
+	if err == nil {
+		stack := awscdk.NewStack(app, jsii.String("existing"), nil)
+		err = addJobs(stack, awsdynamodb.TableV2_FromTableName(stack, jsii.String("Shop"), jsii.String("shop")))
+	}
+`
+	const synth, deploy = "if err == nil {\n\t\tapp.Synth(", "deployment, err := cdk.NewDeployment("
+	staging := strings.ReplaceAll(release.block(t, guide, "<!-- edit: second environment -->"), "jobs.Letters", "jobs.Shop")
+	files.edit(t, "infra/main.go", synth, staging+stacks+synth)
+	files.edit(t, "infra/main.go", deploy, release.block(t, guide, "<!-- edit: tag one job -->")+deploy)
+	files.edit(t, "infra/main.go", `"log"`, `"log"; "maps"; "github.com/aws/aws-cdk-go/awscdk/v2/awsdynamodb"`)
+	files.edit(t, "infra/main.go", "../dist/", "dist/")
+	dir := files.write(t)
+
+	goCommand(t, dir, "build", "./...") // completes go.mod
+	synthesize(t, dir, "cdk.json", "shop", "letters-staging", "existing", "lock")
+}

@@ -1,0 +1,111 @@
+//go:build compat
+
+package compat
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// userModule replaces the module path in the samples, so that they can import only the public API.
+const userModule = "released"
+
+// goSamples returns the release's Go samples as a user's modules, which require the current library.
+func goSamples(t *testing.T) tree {
+	t.Helper()
+	files := upgradedRelease(t)
+	dropMaintainersTests(files)
+
+	// These packages were a part of the library, and no sample imports them.
+	maps.DeleteFunc(files, func(name, _ string) bool {
+		return path.Dir(name) == "functions/history" || path.Dir(name) == "functions/manifest"
+	})
+
+	imports := strings.NewReplacer(`"`+root+"/functions", `"`+userModule+"/functions", `"`+root+"/infra/app", `"`+userModule+"/infra/app")
+	for name, text := range files {
+		files[name] = imports.Replace(text)
+	}
+
+	files["go.mod"] += "require " + root + " v0.0.0\nreplace " + root + " => " + checkout(t) + "\n"
+	files.edit(t, "*/go.mod", root+" => ../", root+" => "+checkout(t)+"\nreplace "+userModule+" => ../")
+	files["infra/go.mod"] += "require " + root + "/infra v0.0.0\nreplace " + root + "/infra => " + checkout(t) + "/infra\n"
+	files["infra/go.mod"] += "require " + userModule + " v0.0.0\n"
+	for _, dir := range []string{".", "infra", "integration"} {
+		files.edit(t, path.Join(dir, "go.mod"), "module "+root, "module "+userModule)
+		files[path.Join(dir, "go.sum")] += string(readFile(t, repository, dir, "go.sum"))
+	}
+	return files
+}
+
+// dropMaintainersTests deletes a directory's tests if one of them imports an internal package.
+func dropMaintainersTests(files tree) {
+	usesInternal := map[string]bool{}
+	for name, text := range files {
+		if strings.HasSuffix(name, "_test.go") && strings.Contains(text, `"`+root+"/internal/") {
+			usesInternal[path.Dir(name)] = true
+		}
+	}
+
+	maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "_test.go") && usesInternal[path.Dir(name)] })
+}
+
+// goCommand runs the go command, which may add requirements to go.mod.
+func goCommand(t *testing.T, dir, command string, args ...string) {
+	t.Helper()
+	output(t, dir, "go", append([]string{command, "-mod=mod"}, args...)...)
+}
+
+// buildAndTest compiles a module, and runs its tests and examples.
+func buildAndTest(t *testing.T, dir string) {
+	t.Helper()
+	goCommand(t, dir, "test", "-vet=off", "-short", "-ldflags=-s -w", "./...")
+}
+
+// invoke runs a job locally with the current CLI, which fails unless the job completes its tick.
+func invoke(t *testing.T, cli, dir string, env []string, args ...string) {
+	t.Helper()
+	goCache := strings.TrimSpace(string(output(t, dir, "go", "env", "GOCACHE")))
+	command := []string{"GOCACHE=" + goCache, "XDG_CACHE_HOME=" + t.TempDir(), cli, "invoke"}
+
+	if response := output(t, dir, "env", slices.Concat(env, command, args)...); len(response) == 0 {
+		t.Error("the job did not respond")
+	}
+}
+
+func TestReleasedGoSamplesWork(t *testing.T) {
+	t.Parallel()
+	files := goSamples(t)
+	const imports = `package manual
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+`
+	const compiled = "<!-- compiled by internal/repo/readme -->"
+	files["manual/functions.go"] = imports + files.block(t, "docs/jobs.md", compiled) + files.block(t, "docs/election.md", compiled)
+	files["manual/long/main.go"] = files.block(t, "docs/long-jobs.md", compiled)
+	files["examples/go-job/credit/main_test.go"] = files.block(t, "docs/testing.md", "<!-- file: credit/main_test.go -->")
+	files.save(t, files, "README.md", "refill/main.go")
+	files.save(t, files, "docs/election.md", "localdb/main.go", "sweeper/main.go")
+	files.save(t, files, "docs/testing.md", "e2e/refill_test.go")
+	dir := files.write(t)
+
+	buildAndTest(t, dir)
+	goCommand(t, dir, "test", "-vet=off", "-tags=e2e", "-c", "./e2e")
+	goCommand(t, dir+"/integration", "build", "-tags=nomsgpack", "./...")
+
+	cli := build(t)
+	invoke(t, cli, dir, nil, "./refill", "--schema", "examples/go-job/credit/tables.json", "--env", "SHOP_TABLE=shop")
+	invoke(t, cli, dir, nil, "./functions/order-sweeper", "--schema", "functions/orders/tables.json")
+}
