@@ -53,7 +53,7 @@ func follower(name, after, cron string) job.Spec {
 	return job.Spec{Name: name, After: after, Schedule: cron, FinishWithin: time.Hour}
 }
 
-// inPipeline deploys jobs with shared monitoring.
+// inPipeline deploys jobs in a stack.
 func inPipeline(t *testing.T, specs []job.Spec, test func(p *pipeline)) {
 	t.Helper()
 	graph := schedule.NewGraph(specs)

@@ -206,7 +206,7 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 						s.Must(s.Publish(s.Context(), events.ControlChanged{Header: events.Header{Job: daily.Name, At: now}, Control: events.ControlResume, ControlID: p.ID, By: "ben"}))
 						s.Must(s.DeliverHeld())
 					case now.Minute()%10 == 5:
-						s.check()
+						s.Must(s.Check())
 					}
 				}
 				if text := s.WantMessages("weekly is overdue"); !strings.Contains(text, "tick "+c.missed.Format(time.RFC3339)) {
