@@ -233,16 +233,19 @@ func (a account) invoke(function string, event any, fails bool) {
 // tick returns a rule's event for a new tick. Ticks are a minute apart, because the wrapper treats
 // closer firings of a rule as duplicates.
 func (a account) tick(function, id string) map[string]any {
-	due := time.Unix(a.lastTick.Add(60), 0)
+	return a.tickAt(function, id, time.Unix(a.lastTick.Add(60), 0))
+}
+
+// tickAt returns a rule's event for the tick that is due at the given time.
+func (a account) tickAt(function, id string, due time.Time) map[string]any {
 	return map[string]any{
 		"id": id, "source": "aws.events", "detail-type": "Scheduled Event", "time": due.UTC().Format(time.RFC3339),
 		"resources": []string{a.arn("events", a.rule(function))}, "detail": map[string]any{},
 	}
 }
 
-// wantRuns sends one tick twice and checks how often the handler runs. It returns the
-// handler's log, which has one line per run.
-func (a account) wantRuns(function string, want int) string {
+// wantRuns sends one tick twice and checks how often the handler runs.
+func (a account) wantRuns(function string, want int) {
 	a.Helper()
 	file := filepath.Join(a.TempDir(), "runs")
 	event := a.tick(function, file)
@@ -252,7 +255,6 @@ func (a account) wantRuns(function string, want int) string {
 	if got := strings.Count(runs, "\n"); got != want {
 		a.Errorf("the handler ran %d times, want %d", got, want)
 	}
-	return runs
 }
 
 // subscribe returns the URL of a new queue that receives the topic's messages.

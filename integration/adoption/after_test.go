@@ -44,3 +44,12 @@ func (a account) completed(function, tick string) bool {
 	a.Helper()
 	return strings.Contains(a.solotick(0, "status", function, "--json"), `"done_tick": "`+tick+`"`)
 }
+
+// runLedger delivers a new tick twice to the job that uses solotick.Start, and returns the tick.
+func (a account) runLedger() string {
+	a.Helper()
+	tick := a.tick("ledger", "id")
+	a.invoke("ledger", tick, false)
+	a.invoke("ledger", tick, false)
+	return tick["time"].(string)
+}

@@ -26,12 +26,7 @@ import (
 func TestCanary(t *testing.T) {
 	a := newAccount(t)
 	a.solotick(2, "check", "--canary", "--yes") // not installed
-	alerts := a.subscribe(a.withReleasedCLI().install().Topic, "team")
-	refused := a.command("check", "--canary", "--yes")
-	refused.Stderr = nil
-	if out, err := refused.CombinedOutput(); err == nil || !strings.Contains(string(out), "observer does not support the canary") {
-		t.Fatalf("with the released observer, got %v and %s, want a refusal", err, out)
-	}
+	alerts := a.subscribe(a.install().Topic, "team")
 	a.install("--kms-key", a.deployStack("security", read(t, "testdata/security.yaml"), nil)["First"])
 	t.Setenv("PATH", t.TempDir()) // the canary needs neither Go nor Node.js
 	before := a.inventory()

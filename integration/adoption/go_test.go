@@ -95,11 +95,17 @@ func (a account) get(function, path string) string {
 // function's last tick is almost two hours old.
 func (a account) wantMissedTickAlert(alerts *alertLog, function string) {
 	a.Helper()
-	store, err := history.New(dynamodb.NewFromConfig(a.cfg), history.Config{Table: "solotick", PartitionKey: "pk", SortKey: "sk"})
-	a.check(err)
+	store := a.history("solotick")
 	job, since := function+"#"+a.rule(function), time.Now().Add(-24*time.Hour)
 	alerts.await(a, job+" is overdue", func() {
 		a.check(store.Watch(a.Context(), a.arn("lambda", "function:"+job), history.Watched{Fingerprint: "rate(1 hour) ", Changed: since, Since: since}))
 	})
 	a.want(0, "history "+function, "completed")
+}
+
+func (a account) history(table string) *history.Store {
+	a.Helper()
+	store, err := history.New(dynamodb.NewFromConfig(a.cfg), history.Config{Table: table, PartitionKey: "pk", SortKey: "sk"})
+	a.check(err)
+	return store
 }

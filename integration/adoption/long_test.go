@@ -121,10 +121,16 @@ func (l *alertLog) await(a account, want string, prepare func()) {
 		}
 		prepare()
 		a.invoke("solotick-observer", map[string]any{"overdue": []any{}}, false)
-		out, err := sqs.NewFromConfig(a.cfg).ReceiveMessage(a.Context(), &sqs.ReceiveMessageInput{QueueUrl: l.queue, WaitTimeSeconds: 2, MaxNumberOfMessages: 10, VisibilityTimeout: 3600})
-		a.check(err)
-		for _, m := range out.Messages {
-			l.text += *m.Body + "\n"
-		}
+		l.receive(a)
+	}
+}
+
+// receive adds the queue's new alerts to the text.
+func (l *alertLog) receive(a account) {
+	a.Helper()
+	out, err := sqs.NewFromConfig(a.cfg).ReceiveMessage(a.Context(), &sqs.ReceiveMessageInput{QueueUrl: l.queue, WaitTimeSeconds: 2, MaxNumberOfMessages: 10, VisibilityTimeout: 3600})
+	a.check(err)
+	for _, m := range out.Messages {
+		l.text += *m.Body + "\n"
 	}
 }

@@ -33,7 +33,6 @@ func TestSecuritySettings(t *testing.T) {
 	topic := a.createTopic("oncall", keys["First"])
 	oncall := &alertLog{queue: a.subscribe(topic, "oncall")}
 	a.install("--kms-key", keys["Second"], "--topic", topic)
-	a.withReleasedCLI().wantRejected(2, "--downgrade")
 	if got := a.install().Topic; got != topic {
 		t.Errorf("got the topic %s after an upgrade, want %s", got, topic)
 	}

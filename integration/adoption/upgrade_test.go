@@ -3,215 +3,297 @@
 package adoption
 
 import (
-	"bufio"
-	"errors"
-	"io"
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
-
-	"github.com/solotick/solotick/internal/repo/readme"
+	"github.com/solotick/solotick/events/history"
 )
 
-// oldRelease is a release whose observer does not continue Go jobs. TestUpgrade needs the Git history.
-const oldRelease = "416e3cc4"
+// latestRelease is the tag or commit from which CHANGELOG.md gives the upgrade steps.
+const latestRelease = "6cc49702"
 
-// TestUpgrade installs an old release with that release's CLI. It deploys adopted functions and
-// Go functions that use the current library, operates them with the current CLI, and then upgrades.
+// changelogEdits holds the changelog's steps for the sources in testdata/upgrade, as pairs of old and new text.
+var changelogEdits = []string{
+	"JobAlarms: true,", "",
+}
+
+// A part is what one step of an upgrade deploys.
+type part string
+
+const (
+	theObserver  part = "observer"
+	theFunctions part = "functions"
+)
+
+// TestUpgrade upgrades a stack and an installation of the latest release, while their jobs are in trouble.
+// Run one order at a time, because each needs an empty account.
 func TestUpgrade(t *testing.T) {
-	a := newAccount(t)
-	released := a.withReleasedCLI()
-	old := released.install()
-	alerts := &alertLog{queue: a.subscribe(old.Topic, "alerts")}
-	upgrade := "solotick --region " + a.cfg.Region + " install"
-	a.buildGoFunction()
-	a.eachTool("released", func(a account, tool string) {
-		function := "digest-" + tool
-		a.deploySource(tool, a.withGo(tool, map[string][]string{"sam": {"ledger.yaml"}}[tool]...))
-		a.wantLayer(function, "old")
-		a.want(0, "scan "+function, " job ")
-		a.want(0, "check "+function, " 0 broken")
-		if goProjects[tool] != nil {
-			a.wantGoFunctionAdopted("feed-" + tool)
-			a.want(0, "scan feed-"+tool, "no alerts", upgrade)
+	orders := map[string][]part{
+		"observer first": {theObserver, theFunctions},
+		// The installation publishes the new layer, so its functions need a second deployment.
+		"functions first": {theFunctions, theObserver, theFunctions},
+	}
+	for name, order := range orders {
+		t.Run(name, func(t *testing.T) {
+			a := newAccount(t)
+			released, current := a.buildReleases()
+			a.cdk("bootstrap", "aws://000000000000/"+a.cfg.Region)
+
+			t.Run("stack", func(t *testing.T) {
+				t.Parallel()
+				tr := newTrial(t, released, current)
+				tr.run(&stackSetup{trial: tr}, order)
+			})
+			t.Run("installation", func(t *testing.T) {
+				t.Parallel()
+				tr := newTrial(t, released, current)
+				tr.run(&installationSetup{trial: tr}, order)
+			})
+		})
+	}
+}
+
+// A setup deploys the jobs of a trial.
+type setup interface {
+	// create deploys the latest release, and sets the fields of the trial that describe the deployment.
+	create()
+	// upgrade deploys one part again, from the current code.
+	upgrade(p part)
+	// deliver sends a job the event of its trigger.
+	deliver(job string, due time.Time, fails bool)
+	// lock returns the name of a job's lock.
+	lock(job string) string
+	// verify follows the last step of docs/upgrading.md, up to the test alert.
+	verify()
+}
+
+// A trial operates these daily jobs, each of which records its work in a file:
+//
+//   - steady completes every tick.
+//   - failing fails its last tick, whose grace period is over.
+//   - late receives neither of its last two ticks, and must catch up.
+//   - unfinished is a long job that stays in the middle of its tick.
+//   - missed is a plain function that does not receive its second tick. Only an installation can have such a job.
+type trial struct {
+	account
+	released, current release
+	ticks             [3]time.Time // the last was due an hour ago
+
+	// These fields describe the deployment.
+	daily                  []string // the jobs, without unfinished
+	flags                  string   // selects the deployment in a command
+	topic, table, observer string
+	// The subjects of the messages that the released observer sends, and of those that the current observer adds.
+	releasedMessages, addedMessages []string
+
+	alerts *alertLog
+	pages  []string // what unfinished must have recorded
+}
+
+func newTrial(t *testing.T, released, current release) *trial {
+	t.Helper()
+	tr := &trial{account: newAccount(t), released: released, current: current}
+	last := time.Now().UTC().Add(-time.Hour).Truncate(time.Minute)
+	tr.ticks = [3]time.Time{last.AddDate(0, 0, -2), last.AddDate(0, 0, -1), last}
+	return tr
+}
+
+func (tr *trial) run(s setup, order []part) {
+	tr.cli = tr.released.cli
+	s.create()
+	tr.alerts = &alertLog{queue: tr.subscribe(tr.topic, filepath.Base(tr.Name()))}
+	tr.causeTrouble(s)
+	tr.wantMessages(tr.releasedMessages...)
+
+	tr.cli = tr.current.cli // the changelog's first step
+	functions := tr.released
+	for _, p := range order {
+		tr.Logf("upgrading the %s", p)
+		s.upgrade(p)
+		var messages []string
+		if p == theObserver {
+			messages = tr.addedMessages
+		} else {
+			functions = tr.current
 		}
+
+		s.deliver("steady", tr.ticks[2], false)
+		s.deliver("failing", tr.ticks[2], true)
+		tr.exportPages(2, functions)
+		tr.wantMessages(messages...)
+	}
+
+	tr.exportPages(10-len(tr.pages), functions)
+	tr.check(os.Remove(filepath.Join(tr.dir, "failing-fault")))
+	s.deliver("failing", tr.ticks[2], false) // Lambda's retry
+	tr.followAdvice("late")
+	if slices.Contains(tr.daily, "missed") {
+		tr.followAdvice("missed")
+	}
+	tr.wantMessages("failing recovered", "late recovered")
+	tr.want(0, tr.flags+" status --check")
+
+	s.verify()
+	tr.want(0, tr.flags+" check --test-alert steady")
+	tr.wantMessages("test alert for steady")
+	tr.wantAllWorkOnce()
+}
+
+// source returns a file of testdata/upgrade for the given release.
+func (tr *trial) source(r release, file string) string {
+	tr.Helper()
+	first := tr.ticks[0]
+	return strings.NewReplacer(
+		"@SCHEDULE@", fmt.Sprintf("cron(%d %d * * ? *)", first.Minute(), first.Hour()),
+		"@FIRST_TICK@", first.Format(time.RFC3339), "@DIR@", tr.dir, "@CODE@", r.jobs,
+	).Replace(r.source(tr.T, file))
+}
+
+// causeTrouble delivers three days of ticks.
+func (tr *trial) causeTrouble(s setup) {
+	tr.Helper()
+	for _, job := range tr.daily {
+		s.deliver(job, tr.ticks[0], false)
+	}
+	tr.checkJobs()
+
+	for _, due := range tr.ticks[1:] {
+		s.deliver("steady", due, false)
+	}
+	s.deliver("failing", tr.ticks[1], false)
+	tr.touch("failing-fault")
+	s.deliver("failing", tr.ticks[2], true)
+	for _, job := range tr.daily {
+		tr.backdateMonitoring(s.lock(job))
+	}
+	if slices.Contains(tr.daily, "missed") {
+		s.deliver("missed", tr.ticks[2], false)
+	}
+
+	s.deliver("unfinished", tr.ticks[2], false)
+	tr.exportPages(2, tr.released)
+}
+
+// backdateMonitoring pretends that the observer has monitored a job since before its first tick.
+func (tr *trial) backdateMonitoring(lock string) {
+	tr.Helper()
+	since := tr.ticks[0].Add(-time.Hour)
+	_, err := tr.history(tr.table).UpdateWatched(tr.Context(), lock, func(w history.Watched) history.Watched {
+		if w.Since.IsZero() {
+			tr.Fatalf("the observer does not monitor %s", lock)
+		}
+		w.Since = since
+		w.Changed = since
+		if !w.Tracked.IsZero() {
+			w.Tracked = since
+		}
+		return w
 	})
-	a.wantOldLayerOperated(alerts)
-	before := a.runLedger()
-	a.want(0, "check ledger", " 0 broken")
-	a.want(0, "pause ledger --reason upgrade")
-	// The released observer does not continue these ticks, so the upgrade must.
-	a.sendTicks("export-wrap", "export-start")
-	a.want(1, "scan export-wrap", "not continued", upgrade)
-	a.want(1, "scan export-start", "not continued", upgrade)
+	tr.check(err)
+}
 
-	current := a.installWithInterruptions()
-	if current.Layer == old.Layer || current.Policy != old.Policy || current.Topic != old.Topic {
-		t.Fatalf("got %+v, want only the layer of %+v to change", current, old)
+// checkJobs makes the observer check all jobs, as it does every ten minutes.
+func (tr *trial) checkJobs() {
+	tr.Helper()
+	tr.fireSchedule(tr.observer, time.Now().Truncate(10*time.Minute), false)
+}
+
+// exportPages lets the long job write more pages with the given build. Only the observer invokes the job.
+func (tr *trial) exportPages(count int, build release) {
+	tr.Helper()
+	for range count {
+		page := len(tr.pages)
+		tr.touch(fmt.Sprint("page-", page))
+		tr.pages = append(tr.pages, fmt.Sprint(page, " ", build.name))
 	}
-	a.wantAlertSurvived(alerts)
-	a.wantLedgerSurvived(before)
-	a.want(0, "scan export-python", "old solotick layer")
-	a.eachTool("upgraded", func(a account, tool string) { a.wantLayerUpgraded(tool, released.cli, old.Layer) })
-	a.sendTicks("export-python")
-	a.wantLongJobsFinished()
-	a.wantSummaryAfterLedger()
 
-	a.solotick(2, "uninstall", "--yes")
-	a.eachTool("removed", func(a account, tool string) { a.deploy(tool, false) })
-	a.solotick(0, "uninstall", "--yes")
-	for _, arn := range []string{old.Layer, current.Layer} {
-		if _, err := lambda.NewFromConfig(a.cfg).GetLayerVersionByArn(t.Context(), &lambda.GetLayerVersionByArnInput{Arn: &arn}); err == nil {
-			t.Errorf("%s was not deleted", arn)
+	for deadline := time.Now().Add(3 * time.Minute); len(tr.work("unfinished")) < len(tr.pages); time.Sleep(5 * time.Second) {
+		if time.Now().After(deadline) {
+			tr.want(0, tr.flags+" history unfinished")
+			tr.Fatalf("got the pages %q, want %q", tr.work("unfinished"), tr.pages)
+		}
+		tr.checkJobs()
+	}
+}
+
+// followAdvice runs the command that `solotick why` prints for a job, and confirms it.
+func (tr *trial) followAdvice(job string) {
+	tr.Helper()
+	var why struct{ Command string }
+	tr.check(json.Unmarshal([]byte(tr.solotick(1, strings.Fields(tr.flags+" why --json "+job)...)), &why))
+
+	arguments, found := strings.CutPrefix(why.Command, "solotick ")
+	if !found {
+		tr.Fatalf("why advises %q for %s, want a solotick command", why.Command, job)
+	}
+	tr.want(0, arguments+" --yes")
+}
+
+var subjectField = regexp.MustCompile(`"Subject": *"solotick: ([^"]*)"`)
+
+// wantMessages checks the subjects of all messages that the topic has received since the last call.
+func (tr *trial) wantMessages(want ...string) {
+	tr.Helper()
+	var got []string
+	receive := func() {
+		tr.checkJobs()
+		tr.alerts.receive(tr.account)
+		got = nil
+		for _, match := range subjectField.FindAllStringSubmatch(tr.alerts.text, -1) {
+			got = append(got, match[1])
 		}
 	}
-	a.wantPipelineStackManaged()
-	a.installWithInterruptions()
-	a.eachTool("reinstalled", func(a account, tool string) {
-		a.deploy(tool, true)
-		a.wantLayer("digest-"+tool, "current")
-	})
-}
 
-// withReleasedCLI returns the account with the old release's CLI, which builds that release's
-// layer and observer.
-func (a account) withReleasedCLI() account {
-	a.Helper()
-	source := a.TempDir()
-	a.cli = filepath.Join(source, "solotick")
-	a.exec("../..", "git", "archive", "-o", filepath.Join(source, "release.tar"), oldRelease)
-	a.exec(source, "tar", "-xf", "release.tar")
-	a.exec(source, "go", "build", "-o", a.cli, "./cmd/solotick")
-	return a
-}
-
-// wantOldLayerOperated runs commands on a function with the released layer, and leaves it failing.
-func (a account) wantOldLayerOperated(alerts *alertLog) {
-	a.Helper()
-	a.want(0, "pause digest-sam --reason audit")
-	a.want(1, "run digest-sam --json", `"outcome":"paused"`)
-	a.want(0, "resume digest-sam")
-	due := a.tick("digest-sam", "id")["time"].(string)
-	a.want(0, "run digest-sam --tick "+due, `"sent"`)
-	a.want(0, "run digest-sam --force --yes --json --tick "+due, `"outcome":"completed"`, `"sent"`)
-	a.invoke("digest-sam", a.tick("digest-sam", "fail"), true)
-	alerts.await(a, "digest-sam is failing", func() {})
-	a.want(1, "why digest-sam", "the mail server is down")
-}
-
-// wantAlertSurvived checks that the current observer resolves the released observer's alert, and
-// does not repeat it.
-func (a account) wantAlertSurvived(alerts *alertLog) {
-	a.Helper()
-	alerts.text = ""
-	a.invoke("solotick-observer", map[string]any{"overdue": []any{}}, false)
-	a.wantLayer("digest-sam", "old")
-	alerts.await(a, "digest-sam recovered", func() {})
-	if strings.Contains(alerts.text, "digest-sam is failing") || strings.Contains(alerts.text, "disappeared") {
-		a.Errorf("the upgrade caused alerts:\n%s", alerts.text)
+	for deadline := time.Now().Add(2 * time.Minute); len(got) < len(want) && time.Now().Before(deadline); {
+		receive()
 	}
-	a.want(0, "history digest-sam", "operator: pause", "failed")
-}
-
-// runLedger delivers a new tick twice to the job that uses solotick.Start, and returns the tick.
-func (a account) runLedger() string {
-	a.Helper()
-	tick := a.tick("ledger", "id")
-	a.invoke("ledger", tick, false)
-	a.invoke("ledger", tick, false)
-	return tick["time"].(string)
-}
-
-// wantLedgerSurvived checks the pause, last tick and history of a job that was paused after one run.
-func (a account) wantLedgerSurvived(before string) {
-	a.Helper()
-	a.runLedger()
-	a.want(0, "status ledger", "paused")
-	a.want(0, "history ledger", "completed")
-	a.want(0, "resume ledger")
-	after := a.runLedger()
-	runs := read(a.T, a.dir, "ledger")
-	if strings.Count(runs, "\n") != 2 || !strings.HasSuffix(runs, " "+before+"\n"+before+" "+after+"\n") {
-		a.Errorf("got the intervals:\n%swant one up to %s, and one from there to %s", runs, before, after)
-	}
-}
-
-// wantLayerUpgraded redeploys a tool's project between two deliveries of a tick, and then rolls the
-// layer back.
-func (a account) wantLayerUpgraded(tool, releasedCLI, old string) {
-	a.Helper()
-	function := "digest-" + tool
-	a.wantLayer(function, "old")
-	a.want(0, "status "+function, function)
-	file := filepath.Join(a.TempDir(), "runs")
-	tick := a.tick(function, file)
-	a.invoke(function, tick, false)
-	source := a.withGo(tool, map[string][]string{"sam": {"ledger.yaml", "after.yaml"}}[tool]...)
-	if tool == "sam" {
-		source = strings.ReplaceAll(source, `"{{resolve:ssm:/solotick/layer}}"`, "!Ref SolotickLayer")
-		source += readme.Block(a, "../../docs/upgrading.md", "edit: layer parameter")
-	}
-	a.deploySource(tool, source)
-	a.invoke(function, tick, false)
-	if got := read(a.T, file); got != "old\n" {
-		a.Errorf("got runs %q for a tick that was redelivered after the upgrade, want one", got)
-	}
-	a.wantLayer(function, "current")
-	released := a
-	released.cli = releasedCLI
-	for _, operator := range []account{a, released} {
-		operator.want(0, "run "+function+" --force --yes --tick "+tick["time"].(string), `"sent"`)
+	for range 2 { // some alerts wait for a second check
+		receive()
 	}
 
-	_, err := lambda.NewFromConfig(a.cfg).UpdateFunctionConfiguration(a.Context(), &lambda.UpdateFunctionConfigurationInput{FunctionName: &function, Layers: []string{old}})
-	a.check(err)
-	a.wantLayer(function, "old")
-}
-
-// wantPipelineStackManaged deploys the installation as a pipeline would. The CLI then updates and
-// deletes that stack.
-func (a account) wantPipelineStackManaged() {
-	a.Helper()
-	a.upload(a.artifacts())
-	a.solotick(0, "install", "--verify-only", "--yes", "--bucket", bucket)
-	outputs := a.deployStack("solotick", read(a.T, a.dir, "solotick.template.json"), map[string]string{"CodeBucket": bucket, "ExistingTable": "true"})
-	if got := a.install("--email", "oncall@example.com").Layer; got != outputs["LayerArn"] {
-		a.Errorf("got the layer %s, want the pipeline's layer %s", got, outputs["LayerArn"])
+	tr.Logf("messages:\n%s", tr.alerts.text)
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		tr.Errorf("got the messages %q, want %q", got, want)
 	}
-	a.solotick(0, "uninstall", "--yes")
+	tr.alerts.text = ""
 }
 
-// wantLayer sends a new tick and checks that the handler runs once, with the layer version that
-// want names.
-func (a account) wantLayer(function, want string) {
-	a.Helper()
-	if got := strings.TrimSpace(a.wantRuns(function, 1)); got != want {
-		a.Errorf("%s ran with the %s layer, want %s", function, got, want)
+func (tr *trial) wantAllWorkOnce() {
+	tr.Helper()
+	var days []string
+	for _, due := range tr.ticks {
+		days = append(days, due.Format(time.DateOnly))
 	}
-}
-
-// installWithInterruptions presses Ctrl-C once in each step, and then lets install finish.
-func (a account) installWithInterruptions() installed {
-	a.Helper()
-	for _, step := range []string{"^Uploading", "^Deploying stack solotick-probe", "^Testing", "passed", "^Deploying stack solotick$"} {
-		cmd, pattern := a.command("install", "--yes"), regexp.MustCompile(step)
-		cmd.Stderr = nil
-		progress, err := cmd.StderrPipe()
-		a.check(errors.Join(err, cmd.Start()))
-		for lines := bufio.NewScanner(io.TeeReader(progress, a.Output())); lines.Scan(); {
-			if pattern.MatchString(lines.Text()) {
-				time.Sleep(50 * time.Millisecond) // lets the step's request start
-				a.check(cmd.Process.Signal(os.Interrupt))
-			}
-		}
-		if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 130 {
-			a.Fatalf("interrupted at %q: got %v, want exit code 130", step, err)
+	for _, job := range tr.daily {
+		if got := slices.Sorted(slices.Values(tr.work(job))); !slices.Equal(got, days) {
+			tr.Errorf("%s booked the days %q, want %q", job, got, days)
 		}
 	}
-	return a.install()
+
+	if got := tr.work("unfinished"); !slices.Equal(got, tr.pages) {
+		tr.Errorf("got the pages %q, want %q", got, tr.pages)
+	}
+}
+
+// work returns the lines that a job has recorded.
+func (tr *trial) work(job string) []string {
+	tr.Helper()
+	text, err := os.ReadFile(filepath.Join(tr.dir, job))
+	if !os.IsNotExist(err) {
+		tr.check(err)
+	}
+	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
+}
+
+func (tr *trial) touch(name string) {
+	tr.Helper()
+	tr.check(os.WriteFile(filepath.Join(tr.dir, name), nil, 0o600))
 }

@@ -1,4 +1,3 @@
-from importlib.util import find_spec
 from typing import Any
 
 
@@ -9,6 +8,5 @@ def handler(event: dict[str, Any], context: object) -> str:
         raise RuntimeError("the mail server is down")
     if instruction.startswith("/"):
         with open(instruction, "a") as runs:
-            # The layer of the last release has no Python client.
-            runs.write("current\n" if find_spec("solotick") else "old\n")
+            runs.write("run\n")
     return "sent"
