@@ -24,7 +24,7 @@ const (
 	Blocked    = "blocked"
 )
 
-// All returns every outcome, in the order of the dashboard.
+// All returns every outcome.
 func All() []string {
 	return []string{Completed, Continued, Skipped, Queued, Duplicate, Superseded, Paused, Expired, Stopped, NoStart, Failed, Lost, OutOfTime, Blocked}
 }
