@@ -66,7 +66,7 @@ func TestTestAlertUsesObserverOfStack(t *testing.T) {
 
 func testTestAlertUsesObserverOfStack(t *testing.T) {
 	w := newWorld(t)
-	w.want(exitCannotRun, "check --test-alert report", "MonitoringProps.Shared")
+	w.want(exitCannotRun, "check --test-alert report", "call NewMonitoring")
 	requests := make(chan string, 1)
 	w.Manifest.Alerts, w.cloud.Lambda = "shop-observer", &observerFunction{name: "shop-observer", handle: func(_ context.Context, input json.RawMessage) error {
 		requests <- string(input)
