@@ -27,7 +27,7 @@ func leaveModule(t *testing.T) {
 	}
 }
 
-// Projects from earlier releases rebuild with the user's umask before each deployment.
+// A project's own build script can rebuild with the user's umask before each deployment.
 func TestModeRemedySurvivesRebuild(t *testing.T) {
 	w := newWorld(t)
 	run := func(script string) {

@@ -16,8 +16,6 @@ const discoveryMemoryMB = 256
 // ticks. It can invoke only functions that have the tag.
 func (o *Observer) discover(layer string) {
 	o.Lambda.AddEnvironment(jsii.String(installation.LayerVariable), &layer, nil)
-	o.Lambda.AddEnvironment(jsii.String(installation.TagVariable), jsii.String(installation.ContinueTag), nil)
-	o.Lambda.AddEnvironment(jsii.String(installation.ReadsAlertAfterVariable), jsii.String(installation.AlertAfterVersion), nil)
 
 	o.locks.grant(o.Lambda, "ForAllValues:StringLike", []string{"LOCK#*"}, "dynamodb:GetItem", "dynamodb:UpdateItem")
 	o.locks.grant(o.Lambda, "ForAllValues:StringLike", []string{"JOB#*"}, "dynamodb:PutItem", "dynamodb:DeleteItem", "dynamodb:Query")

@@ -15,11 +15,12 @@ func TestOnlyObserverHasAlarms(t *testing.T) {
 	w, p := emptyWorld(t)
 	w.deployment(p)
 
+	const runbook = "https://github.com/solotick/solotick/blob/main/docs/operations.md"
 	var names []string
 	for id, alarm := range w.properties("AWS::CloudWatch::Alarm") {
 		name := strings.TrimRight(strings.TrimPrefix(id, "Monitoring"), "0123456789ABCDEF")
 		names = append(names, name)
-		want := "Run: solotick --stack stack --region REGION status. Runbook: https://github.com/solotick/solotick/blob/main/docs/operations.md#alarm-" + name
+		want := "Run: solotick --stack stack --region REGION status. Runbook: " + runbook + "#alarm-" + name
 		if got := descriptionOf(alarm); !strings.HasSuffix(got, want) {
 			t.Errorf("%s has the description %q, want the ending %q", id, got, want)
 		}

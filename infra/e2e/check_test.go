@@ -222,6 +222,13 @@ func TestCheckPassesOnDeployedStack(t *testing.T) {
 	}
 }
 
+// The command succeeds only if the observer's own role can publish to the topic and the bus.
+func TestObserverSendsTestAlert(t *testing.T) {
+	if out, code := solotick(t, "check --test-alert "+functions.OrderSweeper.Name); code != 0 {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
 func TestCheckDetectsInjectedFaults(t *testing.T) {
 	d := deployed
 	d.completeTicks(t)

@@ -128,7 +128,7 @@ func testScanRecognizesGoFunctions(t *testing.T) {
 
 		w.account.Go("report", "{}")["Runtime"] = runtime
 		w.want(exitOK, "scan --json", `"state": "job"`, `"unverified"`, "gets no alerts")
-		w.account.Function(installation.Observer, installation.TagVariable+"="+installation.ContinueTag)
+		w.account.Function(installation.Observer)
 		w.want(exitOK, "run report --tick 2020-01-01T02:00:00Z")
 		if w.want(exitOK, "scan --json", "once per tick"); strings.Contains(w.out, "problems") {
 			t.Errorf("%q: got %s, want no warning after a run", runtime, w.out)
@@ -158,7 +158,7 @@ func TestScanListsUpstreamJobAsTrigger(t *testing.T) {
 
 func testScanListsUpstreamJobAsTrigger(t *testing.T) {
 	w := newNightlyReport(t)
-	w.account.Function(installation.Observer, installation.TagVariable+"="+installation.ContinueTag)
+	w.account.Function(installation.Observer)
 	for name, spec := range map[string]string{"report": `{"finishWithin": "1h"}`, "summary": `{"finishWithin": "1h", "after": "report"}`} {
 		w.account.Adopted(name, "SOLOTICK_SPEC="+spec)["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
 	}
@@ -187,11 +187,10 @@ func testScanNamesWhatALongJobLacks(t *testing.T) {
 	w.want(exitFailed, "scan --json", "has no observer", "solotick --region us-east-1 install", "solotick:continue=true")
 	w.account.Function(installation.Observer)
 	f["Tags"] = accounttest.Object{installation.ContinueTag: "yes"}
-	w.want(exitFailed, "scan --json", "too old", "solotick --region us-east-1 install", "solotick:continue=true")
-	w.want(exitFailed, "why report --json", "too old", "solotick:continue=true")
-	w.want(exitFailed, "check report --json", "too old", "solotick:continue=true")
+	w.want(exitFailed, "scan --json", "solotick:continue=true")
+	w.want(exitFailed, "why report --json", "solotick:continue=true")
+	w.want(exitFailed, "check report --json", "solotick:continue=true")
 
-	w.account.Function(installation.Observer, installation.TagVariable+"="+installation.ContinueTag)
 	f["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
 	if w.want(exitOK, "scan --json"); strings.Contains(w.out, "problems") {
 		t.Errorf("got %s, want no problem", w.out)

@@ -8,8 +8,6 @@ import (
 	"github.com/solotick/solotick/internal/repo/accounttest"
 )
 
-const continuingObserver = installation.TagVariable + "=" + installation.ContinueTag
-
 // wantCleanScan checks that scan reports a job without problems.
 func (w *nightlyReport) wantCleanScan() {
 	w.Helper()
@@ -27,7 +25,7 @@ func testScanAcceptsTimeoutOfThirtyMinutes(t *testing.T) {
 	deploy := func(settings string, timeout int) {
 		w.account.Adopted("report", "SOLOTICK_SPEC="+settings)["Timeout"] = timeout
 	}
-	w.account.Function(installation.Observer, continuingObserver)
+	w.account.Function(installation.Observer)
 	deploy(`{}`, 1800)
 	w.wantCleanScan()
 	deploy(`{"workTime": "20m"}`, 1800)
@@ -49,7 +47,7 @@ func testScanWarnsAboutSuccessDestination(t *testing.T) {
 		return accounttest.Object{"DestinationConfig": accounttest.Object{condition: accounttest.Object{"Destination": next}}}
 	}
 	w := newNightlyReport(t)
-	w.account.Function(installation.Observer, continuingObserver)
+	w.account.Function(installation.Observer)
 	w.account.Function("report")["EventInvokeConfig"] = sendsTo("OnSuccess")
 	w.want(exitOK, "scan --json", `"state": "ready"`, next+" also receives duplicate ticks", `\"after\"`)
 	w.account.Adopted("report", `SOLOTICK_SPEC={"policy": "skip_at_once"}`)["EventInvokeConfig"] = sendsTo("OnSuccess")

@@ -12,17 +12,11 @@ const AlertTag = "AlertTag"
 // The observer's environment variables for alert events.
 const (
 	// AlertBusVariable makes the observer also publish each alert as an event. Its value is the name
-	// or ARN of the bus. An observer without the variable lacks the permissions to do so.
+	// or ARN of the bus.
 	AlertBusVariable = "SOLOTICK_ALERT_BUS"
 	// AlertTagVariable holds the key of the function's tag that those events include.
 	AlertTagVariable = "SOLOTICK_ALERT_TAG"
-	// ReadsAlertAfterVariable tells the commands which values of SOLOTICK_ALERT_AFTER the observer applies: none if
-	// it is unset, those of [time.ParseDuration] if it is "true", and otherwise all valid values.
-	ReadsAlertAfterVariable = "SOLOTICK_READS_ALERT_AFTER"
 )
-
-// AlertAfterVersion is the value of [ReadsAlertAfterVariable] in this release.
-const AlertAfterVersion = "2"
 
 const (
 	// AlertSource is the source of alert events. Only the observer's role can publish it.

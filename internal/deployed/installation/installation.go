@@ -26,9 +26,6 @@ const (
 	// LayerVariable makes the observer search the account for functions that use the solotick
 	// layer. Its value is the layer's ARN without a version.
 	LayerVariable = "SOLOTICK_DISCOVER_LAYER"
-	// TagVariable makes the observer continue the discovered jobs that have FinishWithin. Its value
-	// is [ContinueTag]. An installation without the variable lacks the permissions to do so.
-	TagVariable = "SOLOTICK_CONTINUE_TAG"
 	// TopicVariable enables alerts. Its value is the ARN of an SNS topic.
 	TopicVariable = "SOLOTICK_ALERT_TOPIC"
 	// CommandVariable holds the prefix of the commands that alerts suggest, such as "solotick

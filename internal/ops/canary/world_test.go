@@ -162,7 +162,7 @@ func (w *world) install() {
 	locks, err := lockkit.New(client, installation.Name)
 	w.check(err)
 	env := map[string]string{
-		"AWS_LAMBDA_FUNCTION_NAME": installation.Observer, installation.LayerVariable: "layer", installation.TagVariable: installation.ContinueTag,
+		"AWS_LAMBDA_FUNCTION_NAME": installation.Observer, installation.LayerVariable: "layer",
 		installation.TopicVariable: "arn:aws:sns:us-east-1:000000000000:team", installation.AlertBusVariable: installation.Name,
 	}
 	app := &wiring.App{Locks: locks, PartitionKey: partitionKey, SortKey: sortKey, AWS: cfg, Logger: slog.New(slog.NewJSONHandler(&w.observerLog, nil))}

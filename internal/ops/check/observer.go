@@ -10,45 +10,32 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// observerState describes the installation's observer.
-type observerState struct {
-	defect string // why it cannot continue jobs or find Go functions
-	err    error  // the observer's configuration cannot be read
-}
-
-func readObserver(ctx context.Context, cfg aws.Config) observerState {
-	variables, err := discovery.ObserverVariables(ctx, cfg)
-	switch {
-	case errors.Is(err, discovery.ErrNoObserver):
-		return observerState{defect: err.Error()}
-	case err != nil:
-		return observerState{err: err}
-	case variables[installation.TagVariable] == "":
-		return observerState{defect: "the installation is too old"}
-	}
-
-	return observerState{}
+// findObserver returns [discovery.ErrNoObserver] if the installation has no observer.
+func findObserver(ctx context.Context, cfg aws.Config) error {
+	_, err := discovery.ObserverVariables(ctx, cfg)
+	return err
 }
 
 // ObserverProblems reports what keeps the installation's observer from continuing a function's
 // ticks, or from finding a Go function. If a request fails, the problem is a warning.
 func ObserverProblems(ctx context.Context, cfg aws.Config, f *discovery.Function) []discovery.Problem {
-	return observerProblems(ctx, cfg, f, func() observerState { return readObserver(ctx, cfg) })
+	return observerProblems(ctx, cfg, f, func() error { return findObserver(ctx, cfg) })
 }
 
-func observerProblems(ctx context.Context, cfg aws.Config, f *discovery.Function, observer func() observerState) (all []discovery.Problem) {
+func observerProblems(ctx context.Context, cfg aws.Config, f *discovery.Function, observer func() error) (all []discovery.Problem) {
 	continued := f.Adopted && f.Config.Settings.FinishWithin > 0
 	if !continued && !f.Go {
 		return nil
 	}
-	upgrade := ": run `" + f.Command("install") + "`"
-	switch o := observer(); {
-	case o.err != nil:
-		all = append(all, discovery.Problem{Code: "observer", Warning: true, Text: "cannot verify the function " + installation.Observer + ": " + causeOf(o.err)})
-	case o.defect != "" && continued:
-		all = append(all, discovery.Problem{Code: "observer", Text: "unfinished ticks are not continued, because " + o.defect + upgrade})
-	case o.defect != "":
-		all = append(all, discovery.Problem{Code: "observer", Warning: true, Text: "a Go function gets no alerts, because " + o.defect + upgrade})
+	remedy := ": run `" + f.Command("install") + "`"
+	switch err := observer(); {
+	case err == nil:
+	case !errors.Is(err, discovery.ErrNoObserver):
+		all = append(all, discovery.Problem{Code: "observer", Warning: true, Text: "cannot verify the function " + installation.Observer + ": " + causeOf(err)})
+	case continued:
+		all = append(all, discovery.Problem{Code: "observer", Text: "unfinished ticks are not continued, because " + err.Error() + remedy})
+	default:
+		all = append(all, discovery.Problem{Code: "observer", Warning: true, Text: "a Go function gets no alerts, because " + err.Error() + remedy})
 	}
 	if !continued {
 		return all

@@ -189,7 +189,7 @@ func TestOnlyThrottledRequestsGetMoreAttempts(t *testing.T) {
 		_, err := s.IAM.SimulatePrincipalPolicy(ctx, &iam.SimulatePrincipalPolicyInput{PolicySourceArn: new("role"), ActionNames: []string{"action"}})
 		return err
 	}
-	observer := func(ctx context.Context, s Services) error { return readObserver(ctx, s.config).err }
+	observer := func(ctx context.Context, s Services) error { return findObserver(ctx, s.config) }
 
 	for name, test := range map[string]struct {
 		send       func(context.Context, Services) error

@@ -119,7 +119,7 @@ func (f *fleet) newInstance() *observer.Observer {
 		f.Fatal(err)
 	}
 	env := map[string]string{
-		installation.TopicVariable: "topic", installation.LayerVariable: "layer", installation.TagVariable: installation.ContinueTag,
+		installation.TopicVariable: "topic", installation.LayerVariable: "layer",
 		"AWS_LAMBDA_FUNCTION_NAME": installation.Observer,
 	}
 	app := &wiring.App{Locks: locks, PartitionKey: "pk", SortKey: "sk", AWS: f.account.Config(), Logger: slog.New(slog.NewTextHandler(&f.log, nil))}
