@@ -19,6 +19,7 @@ type pipe struct {
 	deliver func(line []byte)
 
 	reader   *os.File
+	writer   *os.File
 	conn     syscall.RawConn
 	watching sync.WaitGroup
 
@@ -42,7 +43,9 @@ func openPipe(deliver func(line []byte)) (*pipe, error) {
 	err := errors.Join(syscall.SetNonblock(read, true), syscall.Fstat(write, &stat))
 	p := &pipe{
 		address: &pipeAddress{FD: write, Path: fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), write), Inode: strconv.FormatUint(stat.Ino, 10)},
-		deliver: deliver, reader: os.NewFile(uintptr(read), "pipe"), //nolint:gosec // a descriptor is not negative
+		reader:  os.NewFile(uintptr(read), "pipe"),
+		writer:  os.NewFile(uintptr(write), "pipe"),
+		deliver: deliver,
 	}
 	if err == nil {
 		p.conn, err = p.reader.SyscallConn()
@@ -74,7 +77,10 @@ func (p *pipe) read(fd uintptr) {
 
 	var buffer [512]byte
 	for {
-		n, _ := syscall.Read(int(fd), buffer[:]) //nolint:gosec // a descriptor fits in an int
+		n, err := syscall.Read(int(fd), buffer[:])
+		if errors.Is(err, syscall.EINTR) {
+			continue
+		}
 		if n <= 0 {
 			return
 		}
@@ -90,5 +96,5 @@ func (p *pipe) read(fd uintptr) {
 func (p *pipe) close() error {
 	err := p.reader.Close()
 	p.watching.Wait()
-	return errors.Join(err, syscall.Close(p.address.FD))
+	return errors.Join(err, p.writer.Close())
 }
