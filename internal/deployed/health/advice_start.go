@@ -83,7 +83,7 @@ func (s Start) newJobSteps() []Step {
 	}
 
 	if twin, found := s.Job.Twin(); found {
-		text = fmt.Sprintf("The function also has the trigger %s. If both triggers do the same work, delete %s instead of stating a start, or each will repeat the other's work. %s",
+		text = fmt.Sprintf("The function also has the trigger %s. If both triggers do the same work, pause this job and delete %s. With a start, each would repeat the other's work. %s",
 			twin.Trigger.Name(), s.Job.Trigger.Name(), text)
 	}
 	return introduce(text, commands)

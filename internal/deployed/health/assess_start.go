@@ -82,15 +82,17 @@ func (r Report) withStartWait() Report {
 }
 
 // pageOfStartWait returns the page of a job that waits for its start. It counts from the first tick that waited,
-// even if that tick precedes the observer's first check.
+// even if that tick precedes the observer's first check. A manual run's tick can be older than the lock item, whose
+// age then counts instead.
 func (r Report) pageOfStartWait() Page {
-	if r.NotFiring && !LongTickUnfinished(r.Lock) {
+	if r.NotFiring {
 		return Page{}
 	}
 
 	page := Page{Tick: r.firstWait(), Rule: ByAge}
 	grace := cmp.Or(r.job.AlertAfter, r.job.Spec.FinishWithin, r.job.RetryWindow)
-	page.Deadline = page.Tick.Add(max(grace, startGrace))
+	created := fromMilli(r.Lock.Token).Truncate(time.Minute) // see [Report.CompletionQuery]
+	page.Deadline = latest(page.Tick, created).Add(max(grace, startGrace))
 	page.Due = !r.at.Before(page.Deadline)
 	return page
 }

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,6 +24,9 @@ type Start struct {
 	// FirstDue is the job's first due tick, even if it was paused, crashed or never started. It is zero if no tick
 	// has been due.
 	FirstDue time.Time
+	// FirstWaited is the first tick that waited, or zero. If a scheduled tick has waited, it ignores an older manual
+	// tick, whose work an old job may have done.
+	FirstWaited time.Time
 	// LastCompleted is the last tick that the job completed before its lock item was deleted, or zero.
 	LastCompleted time.Time
 	// Predecessor is the lock of the job that this one probably replaces, or nil. It has a completed tick.
@@ -43,12 +47,12 @@ func (r Report) StartQueries() []history.Query {
 
 // OwnStart returns the job's own part of a [Start]. The entries are the results of [Report.StartQueries].
 func (r Report) OwnStart(entries []history.Entry) Start {
-	s := Start{Job: r.job, Lock: r.Lock, Waiting: r.WaitsForStart, Now: r.at}
+	s := Start{Job: r.job, Lock: r.Lock, Waiting: r.WaitsForStart, FirstWaited: firstWaited(r.Lock, entries), Now: r.at}
 	if r.StartQueries() == nil {
 		return s
 	}
 
-	recorded := earliest(r.Lock.NoStart.First, r.Lock.Unfinished())
+	recorded := cmp.Or(s.FirstWaited, r.Lock.Unfinished())
 	for _, entry := range entries {
 		if isScheduledRun(entry.Detail) {
 			recorded = earliest(recorded, entry.Detail.About().Tick)
@@ -64,6 +68,23 @@ func (r Report) OwnStart(entries []history.Entry) Start {
 		s.FirstDue = unrecorded
 	}
 	return s
+}
+
+// firstWaited returns [Start.FirstWaited].
+func firstWaited(lock control.State, entries []history.Entry) time.Time {
+	var scheduled time.Time
+	var firstIsManual bool
+	for _, run := range endedRuns(entries) {
+		firstIsManual = firstIsManual || (run.TickSource == events.KindManual && run.Tick.Equal(lock.NoStart.First))
+		if isScheduled(run.TickSource) && run.Token > 0 && !run.Marked {
+			scheduled = earliest(scheduled, run.Tick)
+		}
+	}
+
+	if firstIsManual {
+		return latest(scheduled, lock.NoStart.First)
+	}
+	return lock.NoStart.First
 }
 
 // firstScheduled returns the first due time of the job's schedule, or zero if none is known to have passed. A function
@@ -123,7 +144,7 @@ func (s Start) accepted(at time.Time) time.Time {
 		return at
 	}
 
-	at = earliest(at, s.Lock.NoStart.First)
+	at = earliest(at, s.FirstWaited)
 	if tick := s.busyTick(); !tick.IsZero() && !at.Before(tick) {
 		at = tick.Add(-time.Minute)
 	}
@@ -158,15 +179,14 @@ func (s Start) busyTick() time.Time {
 // Check returns an error if a start at this time would drop or repeat work, or run a downstream job too early.
 func (s Start) Check(at time.Time) error {
 	name := s.Job.Name()
-	firstWaited := s.Lock.NoStart.First
 	busy := s.busyTick()
 	switch {
 	case s.Lock.Moved != nil && at.Equal(s.Lock.Tick): // this only undoes the move
 		return nil
 	case at.Before(s.Lock.Tick):
 		return fmt.Errorf("%s has completed tick %s, so an earlier start would repeat work", name, exactTime(s.Lock.Tick))
-	case !firstWaited.IsZero() && at.After(firstWaited):
-		return fmt.Errorf("%s has waited since tick %s, so a later start would drop work", name, exactTime(firstWaited))
+	case !s.FirstWaited.IsZero() && at.After(s.FirstWaited):
+		return fmt.Errorf("%s has waited since tick %s, so a later start would drop work", name, exactTime(s.FirstWaited))
 	case !busy.IsZero() && !at.Before(busy):
 		return fmt.Errorf("%s has not finished its first tick, %s, and this start would drop the rest of that tick", name, exactTime(busy))
 	}

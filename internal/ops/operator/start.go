@@ -2,10 +2,12 @@ package operator
 
 import (
 	"context"
+	"errors"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/deployed/records"
+	"github.com/solotick/solotick/internal/ops/connect"
 )
 
 // Start reads where a job's work should start.
@@ -22,5 +24,8 @@ func (c *Client) StartOf(ctx context.Context, report health.Report) (health.Star
 	downstream := func(j catalog.Job) []catalog.Job { return c.DownstreamJobs(ctx, j) }
 	reader := records.StartReader{Look: c.Look, History: c.History, Downstream: downstream, Now: c.Now()}
 	start, err := reader.Read(ctx, report)
+	if _, explained := errors.AsType[*connect.ServiceError](err); explained { // a lock could not be read
+		return start, err
+	}
 	return start, c.ExplainHistory(err)
 }

@@ -53,7 +53,7 @@ func (f *Facts) stepsOf(steps []health.Step) (converted []Step) {
 // copyProgress advises a start instead of a run, if another job may have done the tick's work: the job's progress was
 // moved, or its likely predecessor has reached the tick. Otherwise it returns nil.
 func copyProgress(f *Facts, _ summary) []Step {
-	if !f.mayBeRenamed() || f.Lost != "" || f.Health.Failure != "" || f.State.Held() {
+	if !f.mayBeRenamed() || f.Health.Failure != "" {
 		return nil
 	}
 
@@ -62,6 +62,15 @@ func copyProgress(f *Facts, _ summary) []Step {
 		if oldJobLacksTick && !f.Tick.After(f.Now) {
 			return nil
 		}
+	}
+
+	return renameSteps(f)
+}
+
+// renameSteps returns the commands that give a start to a job that may have been renamed, although no run has needed one.
+func renameSteps(f *Facts) []Step {
+	if !f.mayBeRenamed() || f.Lost != "" || f.State.Held() {
+		return nil
 	}
 
 	steps := startSteps(f)

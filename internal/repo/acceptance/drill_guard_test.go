@@ -1,6 +1,6 @@
 package acceptance
 
-// This file tests SOLOTICK_FIRST_RUN_BY, and follows docs/operations.md#the-lock-has-no-progress.
+// This file tests SOLOTICK_FIRST_RUN_BY, and follows docs/operations.md#alert-waiting-for-its-start.
 
 import (
 	"regexp"
@@ -14,10 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/repo/slow"
 )
 
-const (
-	noProgressError   = "the lock has no progress: undo the change or copy the progress; for a new job, set a later SOLOTICK_FIRST_RUN_BY"
-	noProgressRunbook = "docs/operations.md#the-lock-has-no-progress"
-)
+const waitsForStart = "is waiting for its start"
 
 func firstRunBy(day time.Time) string {
 	return firstrun.Variable + "=" + day.UTC().Format(time.DateOnly)
@@ -55,12 +52,12 @@ var accidents = []drillPlan{
 		d.wantRejection("report#rule/second", func() {
 			d.Account.Edit(func() { d.Account.Rule("second", d.schedule, "report", "") })
 		})
-		d.Want(exitFailed, "why report#rule/second", noProgressRunbook)
+		d.Want(exitFailed, "why report#rule/second", "delete rule/second")
 
 		d.DeleteTrigger("second")
 		d.TakeMessages()
 		d.Pass(20 * time.Minute)
-		d.Want(exitFailed, "why report#rule/second", noProgressRunbook) // instead of the advice to restore the trigger
+		d.Want(exitFailed, "why report#rule/second", "only if no other trigger does the same work")
 		text := d.WantMessages("report#rule/second is disabled")
 		if strings.Contains(text, "continues only if") {
 			d.problem("the alert advises restoring the trigger or copying the progress: %s", text)
@@ -69,7 +66,7 @@ var accidents = []drillPlan{
 	}},
 	{name: "test-button", kinds: "long", steps: func(d *drill) {
 		for _, at := range []time.Time{simulation.Night, time.Now()} {
-			wantInvocationError(d.Installation, consoleSample(at), noProgressError)
+			d.Must(d.Invoke("report", []byte(consoleSample(at))).Err) // its separate lock has no start
 		}
 		d.Pass(30 * time.Minute)
 		d.WantMessages()
@@ -91,7 +88,7 @@ var accidents = []drillPlan{
 	{name: "renamed-stack", kinds: stackKinds, steps: func(d *drill) {
 		d.moveOn()
 		d.wantRejection("report", d.deploy)
-		d.Want(exitFailed, "why report", noProgressRunbook)
+		d.Want(exitFailed, "why report", waitsForStart)
 
 		d.copyFromOldStack()
 		d.followWhy()
@@ -118,7 +115,7 @@ var accidents = []drillPlan{
 	}},
 	{name: "deleted-item", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
 		d.wantRejection("report", func() { d.Must(d.DB.Delete("solotick", simulation.LockKey(d.lock()))) })
-		d.Want(exitFailed, "why report", noProgressRunbook)
+		d.Want(exitFailed, "why report", waitsForStart)
 
 		d.recordLastTick()
 		d.followWhy()
@@ -156,24 +153,19 @@ func (d *drill) playAccident() {
 	d.reportProblems()
 }
 
-// wantRejection makes a change, and checks that the job's next tick pages, and that no report offers a run.
+// wantRejection makes a change, and checks that a notice reports the job's next tick, and that no report offers a run.
 func (d *drill) wantRejection(job string, change func()) {
 	d.Helper()
 	change()
 	d.passTick()
-	if d.schedule == simulation.Monthly {
-		d.Pass(2 * time.Hour) // the observer has stopped retrying a long job
-	}
+	d.Pass(15 * time.Minute)
 	if repeated := d.data.audit().repeated; len(repeated) > 0 {
 		d.Fatalf("repeated ticks: %v", repeated)
 	}
 
-	hasError := func(m simulation.Message) bool { return strings.Contains(m.Text, noProgressError) }
-	if !slices.ContainsFunc(d.Messages(), hasError) {
-		d.Errorf("no alert has the error %q", noProgressError)
-	}
-	if open := d.openIncidents(d.Installation); len(open) != 1 {
-		d.Errorf("got the open incidents %v, want one", open)
+	saysWaiting := func(m simulation.Message) bool { return strings.Contains(m.Text, waitsForStart) }
+	if !slices.ContainsFunc(d.Messages(), saysWaiting) {
+		d.Errorf("no alert says %q", waitsForStart)
 	}
 
 	for _, report := range []string{"why ", "why --json ", "status "} {
@@ -186,13 +178,9 @@ func (d *drill) wantRejection(job string, change func()) {
 
 // copyAsWhySays runs only the commands that why prints.
 func (d *drill) copyAsWhySays() {
-	for _, step := range stepsOfWhy(d.Installation, d.f.Name) {
-		if step.has("why") {
-			d.followWhy()
-		} else if strings.HasPrefix(step.Command, "solotick") {
-			d.do(step.Command)
-		}
-	}
+	d.do(stepsOfWhy(d.Installation, d.f.Name)[0].Command)
+	d.Pass(10 * time.Minute)
+	d.followWhy()
 }
 
 func TestDrillMovesWorkWithGuard(t *testing.T) {

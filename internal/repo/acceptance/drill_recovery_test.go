@@ -231,7 +231,7 @@ func TestDrillRenameKeepsPause(t *testing.T) {
 		d.do("pause report --reason 'wrong prices'")
 		d.wasPaused = true
 		d.wantRejection("report", func() { renameRule(d.Installation, &d.f) })
-		d.Want(exitFailed, "why report", "paused", noProgressRunbook)
+		d.Want(exitFailed, "why report", "paused", waitsForStart)
 		d.copyAsWhySays()
 		d.checkEarlierPause()
 
@@ -254,7 +254,7 @@ func TestDrillNewDownstreamJobStartsWithResume(t *testing.T) {
 		d.deploy()
 		d.passTick()
 		d.Pass(2 * time.Hour) // the observer has stopped retrying
-		d.Want(exitFailed, "why report", noProgressRunbook)
+		d.Want(exitFailed, "why report", waitsForStart)
 
 		d.f.Variables = []string{firstRunBy(simulation.Night.Add(simulation.Day))}
 		d.deploy()

@@ -43,9 +43,9 @@ func TestNewJobRunsOnlyUpToItsDate(t *testing.T) {
 			simulate(t, func(s *simulation.Installation) {
 				f := deployNightlyReport(s, f, expiredGuard)
 				s.Pass(2 * time.Hour)
-				s.Want(exitFailed, "run report --tick 2000-01-02T02:00:07Z --force --yes", noProgressError)
-				s.Want(exitFailed, "why report", noProgressRunbook)
-				s.Want(exitFailed, "why report --at 02:00", noProgressRunbook)
+				s.Want(exitFailed, "run report --tick 2000-01-03T02:00:07Z --force --yes", waitsForStart)
+				s.Want(exitFailed, "why report", waitsForStart)
+				s.Want(exitFailed, "why report --at 02:00", waitsForStart)
 				if calls := s.Calls(); len(calls) > 0 {
 					s.Fatalf("got the handler calls %v, want none", calls)
 				}
@@ -70,9 +70,9 @@ func TestInvalidDateRejectsOnlyFirstRuns(t *testing.T) {
 	simulate(t, func(s *simulation.Installation) {
 		f := deployNightlyReport(s, simulation.Function{Runtime: simulation.GoStart, Items: 2}, invalid)
 		s.PassTicks(f, 1)
-		s.Want(exitFailed, "why report", firstrun.Variable+" is invalid: use YYYY-MM-DD", noProgressRunbook)
+		s.Want(exitFailed, "why report", firstrun.Variable+" is invalid: use YYYY-MM-DD")
 
-		for _, variable := range []string{firstrun.Variable + "=", invalid} {
+		for _, variable := range []string{firstRunBy(simulation.Night.Add(simulation.Day)), invalid} {
 			f.Variables = []string{variable}
 			s.Deploy(f)
 			s.PassTicks(f, 1)

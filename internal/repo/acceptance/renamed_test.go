@@ -163,7 +163,7 @@ func TestReplacedTriggerOfGoJobNamesFailedTick(t *testing.T) {
 	})
 }
 
-func TestNoticeOfCorrectRenameDoesNotDenyCopiedProgress(t *testing.T) {
+func TestNoticeOfCorrectRenameAdvisesNothing(t *testing.T) {
 	for name, c := range map[string]struct {
 		f       simulation.Function
 		overlap time.Duration // for which both rules exist
@@ -185,13 +185,7 @@ func TestNoticeOfCorrectRenameDoesNotDenyCopiedProgress(t *testing.T) {
 				s.DeleteFunction(old)
 				s.PassTicks(renamed, 1)
 
-				text := s.WantMessages("export disappeared")
-				if denial := regexp.MustCompile("(without|lacks) that job's progress").FindString(text); denial != "" {
-					s.Errorf("the notice says %q:\n%s", denial, text)
-				}
-				if !strings.Contains(text, "you have copied") {
-					s.Errorf("the notice does not allow for the copy:\n%s", text)
-				}
+				wantAbsent(s, s.WantMessages("export disappeared"), "--start-from", "pause")
 				wantDoneOnce(s, renamed)
 				s.Want(exitOK, "status --check")
 			})
