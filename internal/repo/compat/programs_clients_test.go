@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -58,6 +59,8 @@ var clientSamples = []clientSample{
 	{file: "reminders.mjs", effects: 2},
 }
 
+var handler = regexp.MustCompile(`(def|function) handler\(`)
+
 // clientProject returns the release's Python and Node.js samples in one directory.
 func clientProject(t *testing.T) tree {
 	t.Helper()
@@ -102,8 +105,15 @@ func TestReleasedClientSamplesWork(t *testing.T) {
 	t.Parallel()
 	files := clientProject(t)
 	for _, sample := range clientSamples {
-		files[sample.file+".json"] = `{"name": "sample", "schedule": "rate(1 day)"` + sample.settings + "}"
+		files[sample.file+".json"] = `{"name": "sample", "schedule": "cron(0 12 * * ? *)"` + sample.settings + "}"
 	}
+	for name, text := range files {
+		hasOwnTests := name == "digest.py" || name == "export.mjs"
+		if handler.MatchString(text) && files[name+".json"] == "" && !hasOwnTests {
+			t.Errorf("add %s to clientSamples", name)
+		}
+	}
+
 	dir := files.write(t)
 	link(t, toolVariable(t, "RUNTIME_LIBRARIES")+"/node_modules", dir+"/node_modules")
 	cli := build(t)
@@ -133,7 +143,11 @@ func (s clientSample) run(t *testing.T, cli, dir string) int {
 	runtime := toolVariable(t, map[string]string{"py": "RUNTIME_PYTHON", "mjs": "RUNTIME_NODEJS"}[language])
 	args := []string{"sample", "--command", s.file + ".json=" + runtime + " " + module + ".handler", "--from", tick, "--to", tick}
 
-	database := shopDatabase(t)
+	database := ""
+	if strings.Contains(string(readFile(t, dir, s.file)), "DATABASE_URL") {
+		database = shopDatabase(t)
+	}
+
 	for _, variable := range []string{
 		"PYTHONPATH=" + pythonLibraries(t), "DATABASE_URL=" + database, "TABLE=statements",
 		"MAIL_URL=" + api.URL + "/mail", "SUPPLIER_URL=" + api.URL, "AWS_ENDPOINT_URL_COGNITO_IDENTITY_PROVIDER=" + api.URL,
