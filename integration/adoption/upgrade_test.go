@@ -22,6 +22,7 @@ const latestRelease = "6cc49702"
 // changelogEdits holds the changelog's steps for the sources in testdata/upgrade, as pairs of old and new text.
 var changelogEdits = []string{
 	"JobAlarms: true,", "",
+	"since, tick := run.Since, run.Tick", "since, tick, err := run.Interval()\nif err != nil {\nreturn err\n}",
 }
 
 // A part is what one step of an upgrade deploys.

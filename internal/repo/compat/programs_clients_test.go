@@ -26,6 +26,7 @@ import (
 type clientSample struct {
 	file     string
 	settings string // further fields of SOLOTICK_SPEC
+	adopted  bool   // the handler reads the schedule's event
 	effects  int    // requests to the mail API, or the rows of a table
 	dynamoDB string // the table, if it is in DynamoDB
 	postgres string // the table, if it is in PostgreSQL
@@ -36,12 +37,12 @@ const (
 	partitioned = longJob + `, "partitions": 2`
 )
 
-// Each list of users, customers and products has two entries. Two days have ended before the tick.
+// Each list of users, customers and products has two entries. The tick's interval has the end of one day and one month.
 var clientSamples = []clientSample{
 	{file: "asynchronous.py", effects: 2},
 	{file: "concurrent.mjs", effects: 2},
-	{file: "daily.py", settings: longJob, effects: 2},
-	{file: "daily.mjs", settings: longJob, effects: 2},
+	{file: "daily.py", settings: longJob, effects: 1},
+	{file: "daily.mjs", settings: longJob, effects: 1},
 	{file: "monthly.py", settings: longJob, effects: 2, dynamoDB: "fees"},
 	{file: "postgres.py", effects: 2, postgres: "statements"},
 	{file: "postgres.mjs", effects: 2, postgres: "statements"},
@@ -52,8 +53,8 @@ var clientSamples = []clientSample{
 	{file: "tenants.mjs", effects: 4},
 	{file: "tokens.py", effects: 2},
 	{file: "tokens.mjs", effects: 2},
-	{file: "image.py"},
-	{file: "first_function.py"},
+	{file: "image.py", adopted: true},
+	{file: "first_function.py", adopted: true},
 	{file: "first_long_job.py", settings: longJob, effects: 1, dynamoDB: "statements"},
 	{file: "app.py", effects: 2, dynamoDB: "statements"},
 	{file: "reminders.mjs", effects: 2},
@@ -138,10 +139,13 @@ func (s clientSample) run(t *testing.T, cli, dir string) int {
 	tables := httptest.NewServer(db)
 	defer tables.Close()
 
-	const tick = "2026-06-02T12:00:00Z"
+	const tick = "2026-06-01T12:00:00Z"
 	module, language, _ := strings.Cut(s.file, ".")
 	runtime := toolVariable(t, map[string]string{"py": "RUNTIME_PYTHON", "mjs": "RUNTIME_NODEJS"}[language])
 	args := []string{"sample", "--command", s.file + ".json=" + runtime + " " + module + ".handler", "--from", tick, "--to", tick}
+	if s.adopted {
+		args = append(args, "--keep-event")
+	}
 
 	database := ""
 	if strings.Contains(string(readFile(t, dir, s.file)), "DATABASE_URL") {

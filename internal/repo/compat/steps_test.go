@@ -8,4 +8,24 @@ var upgradeSteps = []step{
 	{named: "--tick-event", files: "terminal.json", old: `"--tick-event",`},
 	{named: "LastQueued", files: "documents.json", old: `"Pending"`, new: `"LastQueued"`},
 	{named: "PauseInEffect", files: "documents.json", old: `"Rests"`, new: `"PauseInEffect"`},
+
+	interval("docs/jobs.md", "\trun.Count(\"periods\"", "return err"),
+	interval("example_test.go", "\t\treturn exportOrders(ctx, run.Since", "return err"),
+	interval("functions/nightly-report/report.go", "\tif run.Tick.IsZero() || run.Since", "return err"),
+	interval("functions/nightly-report/report.go", "\treturn newSums(run.Since", "return sums{}, err"),
+	interval("integration/samples/mail.go", "\terr := solotick.Items(", "return err"),
+	interval("integration/samples/postgres.go", "\tsince, until := run.Since", "return err"),
+	interval("integration/samples/today.go", "\tif day <= dueDay(run.Since", "return err"),
+	{named: "run.Interval()", files: "internal/dev/starter/template/function.go.tmpl", old: `"since", run.Since, `},
+	{named: "run.Interval()", files: "*.go", old: "run.Since", new: "start"},
+	{named: "run.Interval()", files: "*/*/*.go", old: "run.Since", new: "start"},
+	{named: "run.Interval()", files: "docs/jobs.md", old: "run.Since", new: "start"},
+	{named: "NewRun", files: "lockkit/singleton/period/example_test.go", old: "&singleton.Run{ // in a handler, use its run\n\t\tSince: ", new: "singleton.NewRun("},
+	{named: "NewRun", files: "lockkit/singleton/period/example_test.go", old: "Tick:  time.Date(2026, time.March, 30, 4, 0, 0, 0, time.UTC),\n\t}", new: "time.Date(2026, time.March, 30, 4, 0, 0, 0, time.UTC))"},
+}
+
+// interval inserts the call that replaces run.Since before a statement.
+func interval(file, before, onError string) step {
+	call := "start, _, startErr := run.Interval()\nif err := startErr; err != nil {\n" + onError + "\n}\n"
+	return step{named: "run.Interval()", files: file, old: before, new: call + before}
 }
