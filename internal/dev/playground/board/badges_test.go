@@ -15,6 +15,7 @@ func TestEveryOutcomeHasBadge(t *testing.T) {
 		outcomes.Duplicate:  {Kind: "other", Symbol: "=", Text: "duplicate"},
 		outcomes.Superseded: {Kind: "other", Symbol: "=", Text: "superseded"},
 		outcomes.Paused:     {Kind: "other", Symbol: "Ⅱ", Text: "paused"},
+		outcomes.NoStart:    {Kind: "other", Symbol: "…", Text: "no start"},
 		outcomes.Expired:    {Kind: "other", Symbol: "!", Text: "expired"},
 		outcomes.Stopped:    {Kind: "other", Symbol: "!", Text: "stopped"},
 		outcomes.Failed:     {Kind: "failed", Symbol: "✕", Text: "failed"},
