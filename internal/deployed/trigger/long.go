@@ -32,7 +32,7 @@ func (c Config) CheckEvent(event Event, payload []byte) error {
 		sender := c.classifyAdopted(payload).Trigger // under solotick.Start, an event names no trigger
 		isDefaultEvent := sender != "" && !strings.Contains(sender, inputPrefix)
 		if isDefaultEvent { // only a sample, as in Lambda's console, lacks the time
-			return errors.New("the event has no scheduled time: use `solotick run JOB --tick now`, because an edited sample event can get a new lock and repeat all earlier work")
+			return errors.New("the event has no scheduled time: use `solotick run JOB --tick now`, because an edited sample event can get a new lock, without the job's pause or progress")
 		}
 		return noTick("the event", payload)
 	}
