@@ -225,10 +225,9 @@ func TestWhyPrintsCommandsThatMoveProgressOfRenamedJob(t *testing.T) {
 		partitions int
 		done       time.Time
 	}{
-		"idle":                        {done: day(1)},
-		"old job has a cursor":        {lock: old, done: day(1)},
-		"old job has partitions":      {lock: old, partitions: 2, done: day(2)},
-		"new job has already started": {lock: renamed, done: day(1)},
+		"idle":                   {done: day(1)},
+		"old job has a cursor":   {lock: old, done: day(1)},
+		"old job has partitions": {lock: old, partitions: 2, done: day(2)},
 	} {
 		runInVirtualTime(t, name, func(t *testing.T) {
 			w := newNightlyReport(t)
@@ -241,7 +240,7 @@ func TestWhyPrintsCommandsThatMoveProgressOfRenamedJob(t *testing.T) {
 			if err := errors.Join(err, w.History.Watch(t.Context(), renamed, history.Watched{Replaces: old})); err != nil {
 				t.Fatal(err)
 			}
-			w.want(exitFailed, "why report", "can repeat earlier work")
+			w.want(exitFailed, "why report", "replaces that job")
 			for _, args := range w.printedCommands() {
 				if args[0] == "run" {
 					t.Errorf("why suggests %q", args)

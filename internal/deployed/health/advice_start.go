@@ -42,7 +42,7 @@ func (s Start) StepsFrom(old control.State) []Step {
 		text = fmt.Sprintf("The job with the lock %s has the start %s.", old.Job, formatTime(old.Tick))
 	}
 	if pause := old.Paused; old.PauseInEffect && pause != nil && !s.Lock.PauseInEffect {
-		text += fmt.Sprintf(" It is paused by %s (%s), and a copy does not keep that pause.", pause.By, pause.Why)
+		text += fmt.Sprintf(" It is paused by %s (%s). To keep that pause, pause this job first.", pause.By, pause.Why)
 	}
 	if len(old.Partitions) > 0 {
 		text += " Its unfinished partitions cannot move, so restore that job until they finish, or let the first command skip their tick and leave a gap."

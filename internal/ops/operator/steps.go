@@ -27,7 +27,7 @@ func WithSteps(problem string, steps []health.Step, formatCommand func(args ...s
 // job's work is known to have a past, or if a tick has waited since an earlier time.
 func StepsNear(start health.Start, at time.Time) []health.Step {
 	hasPast := start.Predecessor != nil || start.Lock.Moved != nil || !start.LastCompleted.IsZero()
-	if waited := start.Lock.NoStart.First; hasPast || (!waited.IsZero() && at.After(waited)) {
+	if waited := start.FirstWaited; hasPast || (!waited.IsZero() && at.After(waited)) {
 		return start.Steps()
 	}
 	return start.StepsAt(at)
