@@ -185,7 +185,7 @@ func (s Start) Check(at time.Time) error {
 		return nil
 	case at.Before(s.Lock.Tick):
 		return fmt.Errorf("%s has completed tick %s, so an earlier start would repeat work", name, exactTime(s.Lock.Tick))
-	case !s.FirstWaited.IsZero() && at.After(s.FirstWaited):
+	case !s.FirstWaited.IsZero() && at.After(s.FirstWaited) && at.After(s.LastCompleted): // a completed tick can have waited again
 		return fmt.Errorf("%s has waited since tick %s, so a later start would drop work", name, exactTime(s.FirstWaited))
 	case !busy.IsZero() && !at.Before(busy):
 		return fmt.Errorf("%s has not finished its first tick, %s, and this start would drop the rest of that tick", name, exactTime(busy))
