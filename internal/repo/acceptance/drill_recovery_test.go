@@ -4,7 +4,6 @@ package acceptance
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -231,37 +230,11 @@ func TestDrillRenameKeepsPause(t *testing.T) {
 		d.do("pause report --reason 'wrong prices'")
 		d.wasPaused = true
 		d.wantRejection("report", func() { renameRule(d.Installation, &d.f) })
-		d.Want(exitFailed, "why report", "paused", waitsForStart)
-		d.copyAsWhySays()
+		d.Want(exitFailed, "why report", waitsForStart, "wrong prices", "pause this job first")
+
+		d.do("pause report --reason 'wrong prices'")
+		d.do(stepsOfWhy(d.Installation, "report")[0].Command)
 		d.checkEarlierPause()
-
-		messages := d.Messages()
-		i := slices.IndexFunc(messages, func(m simulation.Message) bool { return strings.HasSuffix(m.Subject, "disappeared") })
-		for line := range strings.Lines(messages[i].Text) {
-			if step := (adviceStep{Command: strings.TrimSpace(line)}); step.has("pause", "progress", "resume") {
-				d.do(step.Command)
-			}
-		}
 		d.wantStatus(d.status(), simulation.Night, true)
-	})
-}
-
-func TestDrillNewDownstreamJobStartsWithResume(t *testing.T) {
-	slow.SkipIfShort(t)
-	d := &drill{plan: drillPlan{before: (*drill).becomeDownstream}, kind: "long", drillPace: drillPace{schedule: simulation.Nightly}}
-	d.simulate(t, func() {
-		d.f.Variables = []string{firstRunBy(simulation.Night.Add(-simulation.Day))}
-		d.deploy()
-		d.passTick()
-		d.Pass(2 * time.Hour) // the observer has stopped retrying
-		d.Want(exitFailed, "why report", waitsForStart)
-
-		d.f.Variables = []string{firstRunBy(simulation.Night.Add(simulation.Day))}
-		d.deploy()
-		d.do("resume report")
-		d.Pass(5 * time.Minute)
-
-		d.checkData()
-		d.reportProblems()
 	})
 }

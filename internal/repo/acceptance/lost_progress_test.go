@@ -81,22 +81,29 @@ func TestInvalidDateRejectsOnlyFirstRuns(t *testing.T) {
 	})
 }
 
-func TestGuardIgnoresPlainFunctionAndRunWithoutTick(t *testing.T) {
-	for runtime, event := range map[simulation.Runtime]string{
-		simulation.Layer:   consoleSample(simulation.Night.Add(-time.Hour)),
-		simulation.GoWrap:  consoleSample(simulation.Night.Add(-time.Hour)),
-		simulation.GoStart: `{}`,
-	} {
+func TestPlainFunctionWaitsAfterItsDate(t *testing.T) {
+	for _, runtime := range []simulation.Runtime{simulation.Layer, simulation.GoWrap} {
 		simulate(t, func(s *simulation.Installation) {
-			deployNightlyReport(s, simulation.Function{Runtime: runtime}, expiredGuard)
+			s.PassTicks(deployNightlyReport(s, simulation.Function{Runtime: runtime}, expiredGuard), 1)
 
-			s.Must(s.Invoke("report", []byte(event)).Err)
-
-			if calls := s.Calls()["report"]; calls != 1 {
-				s.Errorf("%s: got %d handler calls, want 1", event, calls)
+			s.WantMessages("report is waiting for its start")
+			if calls := s.Calls(); len(calls) > 0 {
+				s.Errorf("got the handler calls %v, want none", calls)
 			}
 		})
 	}
+}
+
+func TestRunWithoutTickIgnoresDate(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		deployNightlyReport(s, simulation.Function{Runtime: simulation.GoStart}, expiredGuard, "SOLOTICK_INPUTS=[{}]")
+
+		s.Must(s.Invoke("report", []byte(`{}`)).Err)
+
+		if calls := s.Calls()["report"]; calls != 1 {
+			s.Errorf("got %d handler calls, want 1", calls)
+		}
+	})
 }
 
 func TestFirstTickWithCursorContinuesAfterDate(t *testing.T) {
