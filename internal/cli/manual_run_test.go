@@ -176,6 +176,7 @@ func TestRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 
 func testRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 	w := newWorld(t)
+	w.want(exitOK, "progress report --reason new --yes --start-from "+minute().Add(-4*time.Minute).Format(time.RFC3339))
 	w.Deny("PutEvents", "AccessDeniedException")
 	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed", "warning:", "history", "events:PutEvents")
 	if strings.Count(w.err, "warning") != 1 {

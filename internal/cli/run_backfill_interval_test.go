@@ -135,6 +135,7 @@ func testBackfillOfNewJobWaitsForTickFromUpstream(t *testing.T) {
 	l := newLedger(t, 0, func(s *job.Spec) { s.After = "report" })
 	l.muted.Store(true)
 	l.want(exitOK, "run report --tick "+january(5).Format(time.RFC3339)) // CatchUp leaves a gap, which ledger inherits
+	l.want(exitOK, "progress ledger --reason new --yes --start-from "+january(2).Format(time.RFC3339))
 	var stderr strings.Builder
 	code := Run(t.Context(), strings.Fields(backfillLedger+" --yes"), Console{Getenv: l.getenv, AWS: l.inMemory, Err: &stderr, Out: onOutput(func(text string) {
 		if strings.HasPrefix(text, "Waiting for the observer") {

@@ -195,16 +195,17 @@ func testBackfillShowsProgressAndOneResultPerTick(t *testing.T) {
 	l.wantIntervals("2-3", "3-4", "4-5", "2-3", "3-4", "4-5")
 }
 
-func TestRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
-	inVirtualTime(t, testRangeOfNewJobStartsAtPreviousTick)
+func TestLocalRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
+	inVirtualTime(t, testLocalRangeOfNewJobStartsAtPreviousTick)
 }
 
-func testRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
+func testLocalRangeOfNewJobStartsAtPreviousTick(t *testing.T) {
 	l := newLedger(t, 0)
-	l.want(exitOK, "pause ledger --reason test")
-	l.want(exitFailed, "run ledger --from 2026-01-02 --to 2026-01-02", "paused")
-	l.want(exitOK, "resume ledger")
-	l.want(exitOK, "run ledger --from 2026-01-04 --to 2026-01-05", "starts at 2026-01-03 04:00 CET")
+	l.account.Cloud.Stack = "local"
+	l.want(exitOK, "--stack local pause ledger --reason test")
+	l.want(exitFailed, "--stack local run ledger --from 2026-01-02 --to 2026-01-02", "paused")
+	l.want(exitOK, "--stack local resume ledger")
+	l.want(exitOK, "--stack local run ledger --from 2026-01-04 --to 2026-01-05", "starts at 2026-01-03 04:00 CET")
 	l.wantIntervals("3-4", "4-5")
 }
 

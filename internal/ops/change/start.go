@@ -120,15 +120,27 @@ func (e Edit) doubtsAbout(start health.Start, at time.Time) (doubts, alternative
 		alternatives += fmt.Sprintf(". %s, run %s instead", condition, strings.Join(commands, " and "))
 	}
 
-	if old := start.Predecessor; old != nil {
+	calendar := start.Calendar()
+	omitsPeriod := !calendar.IsZero() && at.After(calendar) && e.Seen.Tick.IsZero()
+	if omitsPeriod {
+		doubts += fmt.Sprintf(". Its calendar's first period began earlier, at %s, and this start omits every period that had ended by %s", e.moment(calendar), e.moment(at))
+	}
+
+	switch old, own := start.Predecessor, start.LastCompleted; {
+	case old != nil:
 		doubts += fmt.Sprintf(". It may replace %s, which has completed tick %s", old.Job, e.moment(old.Tick))
 		instead("To continue that job's work", start.StepsFrom(*old))
-	}
-	if first := start.Calendar(); !first.IsZero() && at.After(first) && e.Seen.Tick.IsZero() {
-		doubts += fmt.Sprintf(". Its calendar's first period began earlier, at %s, and this start omits every period that had ended by %s", e.moment(first), e.moment(at))
-		if start.Predecessor == nil {
-			instead("If no other job has processed those periods", start.StepsAt(first))
-		}
+	case e.Seen.Moved != nil:
+		doubts += fmt.Sprintf(". Its progress was copied to %s, so it can repeat that job's later work", e.Seen.Moved.To)
+	case at.Equal(own):
+	case !own.IsZero():
+		doubts += fmt.Sprintf(". It had completed tick %s before its lock item was deleted", e.moment(own))
+		instead("To continue from that tick", start.StepsAt(own))
+	case omitsPeriod:
+		instead("If no other job has processed those periods", start.StepsAt(calendar))
+	case !start.FirstDue.IsZero() && at.Sub(start.FirstDue) >= time.Minute: // a rule fires at any second
+		doubts += fmt.Sprintf(". Its first tick was due earlier, at %s, and no run will process the time in between", e.moment(start.FirstDue))
+		instead("If no other job has processed that time", start.StepsAt(start.FirstDue))
 	}
 	return doubts, alternatives
 }

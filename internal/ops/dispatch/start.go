@@ -29,9 +29,14 @@ func CheckRange(ctx context.Context, c *operator.Client, r RunRequest, first tim
 		return fmt.Errorf("%s: %w", problem, err)
 	}
 
-	problem += ". Its first run processes everything after its start, so a new job needs no backfill. " +
+	problem += ". Its first run processes everything after its start, and nothing earlier, so a new job needs no backfill. " +
+		"A new calendar starts with its first period. " +
 		"If the job has run under another name or in another stack, its start must be its last completed tick"
-	return operator.WithSteps(problem, operator.StepsNear(start, cmp.Or(c.PreviousTick(r.Job, first), first)), r.FormatCommand)
+	at := cmp.Or(c.PreviousTick(r.Job, first), first)
+	if own := start.Time(); !own.IsZero() && own.Before(at) { // the range is only a part of the job's work
+		at = own
+	}
+	return operator.WithSteps(problem, operator.StepsNear(start, at), r.FormatCommand)
 }
 
 // PrepareRange prepares a job for a range that begins with the given tick.

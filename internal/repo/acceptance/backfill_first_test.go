@@ -13,15 +13,11 @@ import (
 
 // The backfill's first invocation finishes the job's first tick, 02:00, instead of the requested tick.
 func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
-	for name, c := range map[string]struct {
-		spec       string
-		checkpoint bool
-	}{
-		"CatchUp":                 {`{"catchUp":"2h"}`, true},
-		"ExpectedInterval":        {`{"expectedInterval":"1h"}`, true},
-		"unlimited first tick":    {`{}`, true},
-		"long job":                {`{"catchUp":"2h","finishWithin":"1h"}`, true},
-		"long job without cursor": {`{"catchUp":"2h","finishWithin":"1h"}`, false},
+	for name, spec := range map[string]string{
+		"CatchUp":              `{"catchUp":"2h"}`,
+		"ExpectedInterval":     `{"expectedInterval":"1h"}`,
+		"unlimited first tick": `{}`,
+		"long job":             `{"catchUp":"2h","finishWithin":"1h"}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -29,11 +25,8 @@ func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
 				failing := true
 				var counts [7]int // of the rows from 19:30 to 01:30
 				work := func(ctx context.Context, run *singleton.Run) error {
-					if failing && c.checkpoint {
-						return cmp.Or(run.Checkpoint(ctx, "1"), simulation.ErrDown)
-					}
 					if failing {
-						return simulation.ErrDown
+						return cmp.Or(run.Checkpoint(ctx, "1"), simulation.ErrDown)
 					}
 
 					for i := range counts {
@@ -44,7 +37,7 @@ func TestBackfillBeforeUnfinishedFirstTickCoversEachHourOnce(t *testing.T) {
 					}
 					return nil
 				}
-				f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Spec: c.spec, Schedule: simulation.Hourly, Work: work})
+				f := s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Spec: spec, Schedule: simulation.Hourly, Work: work})
 				s.PassTicks(f, 1)
 				failing = false
 
