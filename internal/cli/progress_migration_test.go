@@ -58,7 +58,24 @@ func TestProgressFromStackCopiesTickAndCursor(t *testing.T) {
 	b.wantCharged("row-a", "row-b", "row-c")
 
 	b.want(exitOK, "--stack old status report --json", `"cursor": "row-a"`, `"done_tick": "`+b.at(-1))
-	b.want(exitCannotRun, migrate, b.at(0)) // a second copy would overwrite the new progress
+	b.want(exitCannotRun, migrate, "already has progress") // a second copy would overwrite the new progress
+}
+
+func TestProgressFromStackCanBeUndone(t *testing.T) {
+	b := stuckBilling(t)
+	b.fixed = true
+	b.migrateToEmptyTable()
+	b.want(exitOK, "--stack old pause report --reason migration")
+	b.want(exitOK, "progress report --start-from report --from-stack old --reason migration --yes", "--reason restore")
+	b.want(exitOK, "run report --tick "+b.at(0))
+	b.want(exitOK, "pause report --reason undo")
+
+	undo := "progress report --start-from report --reason rename --from-stack " + b.account.Cloud.Stack
+	b.want(exitCannotRun, "--stack old run report --from "+b.at(-1), undo)
+	b.want(exitOK, "--stack old "+undo+" --yes")
+
+	b.want(exitOK, "--stack old status report --json", `"done_tick": "`+b.at(0))
+	b.want(exitCannotRun, "run report --from "+b.at(-1), "--from-stack old")
 }
 
 func TestProgressFromStackRejectsInvalidSource(t *testing.T) {

@@ -124,7 +124,7 @@ func testProgressStartFromContinuesRenamedJob(t *testing.T) {
 	b.want(exitOK, "progress sweeper --start-from report --reason rename --yes")
 	b.want(exitOK, "run sweeper --json --tick "+b.at(0), `"since":"`+b.at(-1))
 	b.wantCharged("row-a", "row-b", "row-c")
-	b.want(exitCannotRun, "progress sweeper --start-from report --reason rename --yes", b.at(0))
+	b.want(exitCannotRun, "progress sweeper --start-from report --reason rename --yes", "already has progress")
 }
 
 func TestProgressRejectsInvalidEdits(t *testing.T) { inVirtualTime(t, testProgressRejectsInvalidEdits) }

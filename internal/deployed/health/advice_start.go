@@ -59,6 +59,9 @@ func (s Start) stepsAfterMove() []Step {
 	moved := s.Lock.Moved
 	undo := []Step{s.command("rename", moved.To)}
 	text := "Its progress was copied to " + moved.To + ". If this job takes that work back, pause that job and continue from there:"
+	if moved.Stack != "" {
+		undo[0].Args = append(undo[0].Args, "--from-stack", moved.Stack)
+	}
 	if old := s.Predecessor; old != nil {
 		undo = s.copyCommands(*old)
 		text = fmt.Sprintf("Its progress was copied to the job with the lock %s, which has reached tick %s. If this job takes that work back, pause or remove that job, and continue from there:",

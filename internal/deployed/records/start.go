@@ -88,17 +88,24 @@ func (r StartReader) predecessor(ctx context.Context, lock control.State) (found
 			return nil, fmt.Errorf("read the lock %s, which the job may replace: %w", name, err)
 		}
 
-		if old.Moved == nil && !old.Tick.IsZero() {
+		switch moved := old.Moved; {
+		case old.Tick.IsZero():
+		case moved == nil:
 			found = &old
-		}
-		if old.Moved != nil && lock.Moved != nil { // the progress has moved again
-			name = old.Moved.To
+		case moved.Stack != "": // the progress has left this table
+		case moved.To == lock.Job && !old.Tick.Before(lock.Tick): // the copy to this job was interrupted
+			found = &old
+		case lock.Moved != nil: // the progress has moved again
+			name = moved.To
 		}
 	}
 	return found, nil
 }
 
 func (r StartReader) replacedLock(ctx context.Context, lock control.State) (string, error) {
+	if lock.Moved != nil && lock.Moved.Stack != "" { // the other lock is not in this table
+		return "", nil
+	}
 	if lock.Moved != nil {
 		return lock.Moved.To, nil
 	}

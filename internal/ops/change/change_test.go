@@ -16,6 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -72,7 +73,7 @@ func TestStartFromReadsOldJobAgainAfterConfirmation(t *testing.T) {
 		if err := errors.Join(err, runOld("")); err != nil {
 			t.Fatal(err)
 		}
-		_, err = StartFrom(t.Context(), c, Edit{Seen: seen, Confirm: runOld}, c, "old")
+		_, err = StartFrom(t.Context(), c, Edit{Job: catalog.FromTable("new"), Seen: seen, FormatCommand: shell.Solotick{}.Command, Confirm: runOld}, c, "old")
 		if err == nil || !strings.Contains(err.Error(), "ran again") {
 			t.Errorf("after another run of the old job: %v", err)
 		}
@@ -82,7 +83,7 @@ func TestStartFromReadsOldJobAgainAfterConfirmation(t *testing.T) {
 			cancel()
 			return nil
 		}
-		_, err = StartFrom(ctx, c, Edit{Seen: seen, Confirm: interrupt}, c, "old")
+		_, err = StartFrom(ctx, c, Edit{Job: catalog.FromTable("new"), Seen: seen, FormatCommand: shell.Solotick{}.Command, Confirm: interrupt}, c, "old")
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("after a failed read: %v", err)
 		}

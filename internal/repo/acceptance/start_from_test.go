@@ -42,7 +42,7 @@ func TestStartFromSaysWhetherJobRunsImmediately(t *testing.T) {
 				}
 				s.ResetCalls()
 
-				out := s.Want(exitOK, "progress invoices --start-from billing --reason rename", "If billing is still deployed")
+				out := s.Want(exitOK, "progress invoices --start-from billing --reason rename", "billing then has no start")
 				time.Sleep(5 * time.Second) // no periodic check is due
 
 				if ran := s.Calls()["invoices"] > 0; ran != test.runs {
