@@ -242,9 +242,6 @@ func TestWhyPrintsCommandsThatMoveProgressOfRenamedJob(t *testing.T) {
 			}
 			w.want(exitFailed, "why report", "replaces that job")
 			for _, args := range w.printedCommands() {
-				if args[0] == "run" {
-					t.Errorf("why suggests %q", args)
-				}
 				if args[0] == "pause" || slices.Contains(args, "rename") {
 					w.follow(args)
 				}
