@@ -41,7 +41,7 @@ const manyTrials = 20
 // If the job writes to no table, its effects are all outside the emulator. Crashes then calls confirm
 // before the trials, and stops if it returns an error.
 func Crashes(ctx context.Context, o Options, confirm func(question string) error) (ok bool, err error) {
-	o.Log = playground.Shared(o.Log)
+	o = o.forCommand()
 	input, err := o.input()
 	if err != nil {
 		return false, err

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -28,6 +29,12 @@ func startJob(mode string) {
 		ordersJob(words).start()
 	}
 	solotick.Start(reportSpec, func(ctx context.Context, run *solotick.Run) error {
+		if os.Getenv("READS_INTERVAL") != "" {
+			if _, _, err := run.Interval(); err != nil {
+				return err
+			}
+		}
+
 		switch {
 		case strings.HasPrefix(mode, "long "):
 			return longWork(ctx, run, strings.TrimPrefix(mode, "long "))

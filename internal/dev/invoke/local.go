@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -27,13 +28,23 @@ type Options struct {
 
 	notesPrinted bool   // set for a command that opens several playgrounds
 	onWait       func() // if set, replaces the report of a wait that the handler asked for
+	noteStart    func() // set by forCommand
+}
+
+// forCommand returns the options for one command, which can run a first tick several times.
+func (o Options) forCommand() Options {
+	o.Log = playground.Shared(o.Log)
+	o.noteStart = sync.OnceFunc(func() {
+		fmt.Fprintf(o.Log, "Note: %s %s\n", o.Functions[0].Spec.Name, playground.StartNote(o.Functions[0]))
+	})
+	return o
 }
 
 // Local invokes the function in the Lambda emulator, with temporary tables, and runs any
 // continuations and asynchronous self-invocations. It reports whether they all succeeded. An
 // error means that the function could not be run, or that ctx was canceled.
 func Local(ctx context.Context, o Options) (ok bool, err error) {
-	o.Log = playground.Shared(o.Log)
+	o = o.forCommand()
 	input, err := o.input()
 	if err != nil {
 		return false, err
@@ -102,7 +113,7 @@ func (o Options) input() ([]byte, error) {
 // Dates runs every tick in a date range, in order, and logs a summary. It stops at the first
 // tick that does not complete.
 func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err error) {
-	o.Log = playground.Shared(o.Log)
+	o = o.forCommand()
 
 	var requests tableRequests
 	o.OnRequest = requests.observe
@@ -174,7 +185,7 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	}
 
 	var calls selfCalls
-	printer := &logPrinter{out: o.Log, pending: map[string][]string{}}
+	printer := &logPrinter{out: o.Log, pending: map[string][]string{}, onAssumedStart: o.noteStart}
 	o.OnLambdaEvent = func(e lambda.Event) {
 		printer.observe(e)
 		calls.observe(e)

@@ -25,6 +25,8 @@ type logPrinter struct {
 	out     io.Writer
 	pending map[string][]string // lines held back until they can be compared with the response, by process
 
+	onAssumedStart func() // called for each run that would have waited for its start on AWS
+
 	discarded bool // an asynchronous invocation failed every attempt
 }
 
@@ -67,6 +69,9 @@ func (p *logPrinter) flush(process string, response *lambda.Result) {
 			for frame := range strings.Lines(line.Result.Stack) {
 				fmt.Fprintln(p.out, show.LogLine(frame))
 			}
+		}
+		if line.Result != nil && line.Result.AssumedStart {
+			p.onAssumedStart()
 		}
 		if line.Result != nil && !line.Result.Outcome.Err() {
 			p.printWarnings(line.Result.Result, response)

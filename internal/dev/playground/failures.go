@@ -15,6 +15,8 @@ import (
 	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/dev/logline"
 	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
@@ -109,6 +111,25 @@ func (p *Playground) observeLog(job, line string) {
 	}
 	if text := show.Clean(logline.Summary(line)); p.dropped.add(job, text) {
 		p.queue(Message{Job: job, Event: "note", Text: "has a warning: " + text})
+	}
+}
+
+// StartNote follows a job's name after a run whose result has AssumedStart.
+func StartNote(f project.Function) string {
+	job := f.Spec.Name
+	if f.Adopted() != nil {
+		job = "JOB" // a template's logical ID is not the deployed name
+	}
+
+	command := shell.Line("solotick", "progress", job, "--start-from", "TIME", "--reason", "new")
+	return "has no completed tick, so this local run assumed a start. After you deploy the job, it waits until you run `" + command +
+		"`, with the past time after which its work starts. For a project stack, add --stack NAME."
+}
+
+// observeStart prints the [StartNote] once for each job. A retry or another partition also assumes the start.
+func (p *Playground) observeStart(run board.Run) {
+	if run.Result != nil && run.Result.AssumedStart && p.starts.add(run.Job, "") {
+		p.queue(Message{Job: run.Job, Event: "note", Text: StartNote(p.job(run.Job).Function)})
 	}
 }
 

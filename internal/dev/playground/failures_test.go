@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/project"
 )
@@ -101,6 +102,38 @@ func TestUnlockedEventIsNotARecovery(t *testing.T) {
 	for messages, outcome := range []string{board.Returned, "completed"} {
 		if p.observeEnd(board.Run{Job: spec.Name, Outcome: outcome}, false); len(p.messages) != messages {
 			t.Errorf("%s: got %d messages", outcome, len(p.messages))
+		}
+	}
+}
+
+func TestAssumedStartIsNotedOnce(t *testing.T) {
+	for reads, want := range map[string]int{"1": 1, "": 0} {
+		o := stockOptions(t)
+		o.Functions[0].Env["READS_INTERVAL"] = reads
+		ended := make(chan struct{}, 2)
+		o.OnLambdaEvent = func(e lambda.Event) {
+			if e.Kind == lambda.EventEnded {
+				ended <- struct{}{}
+			}
+		}
+		p, ctx := mustOpen(t, o)
+
+		for range 2 { // a handler that reads its interval fails, so both runs assume the start
+			if _, err := p.Lambda.Invoke(ctx, p.job(spec.Name).function, []byte(`{"tick": "2026-01-01T00:00:00Z"}`)); err != nil {
+				t.Fatal(err)
+			}
+			<-ended
+		}
+
+		notes := 0
+		for len(p.messages) > 0 {
+			m := <-p.messages
+			if m.Event == "note" && strings.Contains(m.Text, "solotick progress acme.stock --start-from TIME") {
+				notes++
+			}
+		}
+		if notes != want {
+			t.Errorf("READS_INTERVAL=%s: got %d notes, want %d", reads, notes, want)
 		}
 	}
 }

@@ -52,6 +52,7 @@ func (p *Playground) observeLambda(e lambda.Event) {
 		p.observeLog(j.Spec.Name, e.Line)
 	}
 	if e.Kind == lambda.EventEnded && !dates && !p.Board.IsOnTour(run.Job) { // simulations and tours report their own results
+		p.observeStart(run)
 		p.observeEnd(run, e.Result.FunctionError != "")
 	}
 	if p.options.OnLambdaEvent != nil {

@@ -50,6 +50,10 @@ func TestMain(m *testing.M) {
 		if _, err := db.Scan(ctx, &dynamodb.ScanInput{TableName: &stock}); err != nil {
 			return err
 		}
+		if os.Getenv("READS_INTERVAL") != "" {
+			_, _, err := run.Interval()
+			return errors.Join(err, errors.New("the first tick stays unfinished"))
+		}
 		if os.Getenv("NO_WORK") != "" {
 			return nil
 		}
