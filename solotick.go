@@ -16,8 +16,10 @@ import (
 )
 
 // Run describes the current execution of a job and provides fenced writes. See [singleton.Run] for
-// its fields, such as Tick, Since and Cursor. It has these methods:
+// its fields, such as Tick and Cursor. It has these methods:
 //
+//   - [singleton.Run.Interval] returns the time to process. A new job waits until an operator states its start.
+//   - [singleton.Run.HasInterval] reports whether Interval would succeed.
 //   - [singleton.Run.Commit] writes to DynamoDB and completes the tick, in one transaction.
 //   - [singleton.Run.Checkpoint] writes to DynamoDB and stores a cursor, in one transaction.
 //   - [singleton.Run.Write] writes to DynamoDB if the run still holds the lock.

@@ -1,7 +1,6 @@
 // Sends one report for each day that has ended, even after missed ticks. See docs/recipes.md for the limits.
 //
 // SOLOTICK_SPEC={"finishWithin": "6h"}
-// SOLOTICK_FIRST_RUN_BY=a few days after the first tick, as YYYY-MM-DD
 // FIRST_DAY=the first day to report, as YYYY-MM-DD
 // MAIL_URL=an API that ignores a repeated idempotency key
 import { Calendar, current } from "solotick";

@@ -3,7 +3,6 @@
 Bundle the tzdata package, in case the runtime has no time zone data.
 
 SOLOTICK_SPEC={"finishWithin": "6h"}
-SOLOTICK_FIRST_RUN_BY=a few days after the first tick, as YYYY-MM-DD
 FIRST_DAY=the first day to report, as YYYY-MM-DD
 MAIL_URL=an API that ignores a repeated idempotency key
 """

@@ -3,7 +3,6 @@
 See docs/recipes.md for the tables and the limits. Bundle the tzdata package, in case the runtime has no time zone data.
 
 SOLOTICK_SPEC={"finishWithin": "6h"}
-SOLOTICK_FIRST_RUN_BY=a few days after the first tick, as YYYY-MM-DD
 FIRST_MONTH=the first month to bill, as YYYY-MM
 """
 

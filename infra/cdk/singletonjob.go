@@ -67,8 +67,8 @@ type SingletonJobProps struct {
 	// After missed ticks, the job runs only once, so a handler that does one tick's work needs a loop. See
 	// https://github.com/solotick/solotick/blob/main/docs/jobs.md#kinds-of-handler
 	//
-	// The job also does not know which work the function has already done. Before you deploy, follow
-	// https://github.com/solotick/solotick/blob/main/docs/moves.md#record-work-done-without-the-lock
+	// If the handler reads its interval, the job waits until you state the function's last completed tick. See
+	// https://github.com/solotick/solotick/blob/main/docs/moves.md#start-from-a-time
 	Function awslambda.Function
 	// FunctionLogs is the log group of Function. If it is nil, `solotick why` names no log, and
 	// `solotick check` cannot test the schedule. To use Lambda's default group, pass "/aws/lambda/" and

@@ -123,7 +123,7 @@ func TestAdoptedSampleNamesSettingsThatStartIt(t *testing.T) {
 		}
 		p.dir = j.project
 
-		advice := []string{"finishWithin", "catchUp", "docs/moves.md#record-work-done-without-the-lock"}
+		advice := []string{"finishWithin", "catchUp"}
 		if out, log := p.shell(invoke, false); !containsAll(out+log, advice) {
 			j.Errorf("want %q in:\n%s%s", advice, out, log)
 		}

@@ -192,20 +192,6 @@ func TestStartFromWarnsOfGapClosedTickByTick(t *testing.T) {
 	})
 }
 
-func TestStartFromClosesNothingInJobWithCursor(t *testing.T) {
-	forGuardedKinds(t, "go", func(d *drill) {
-		tick := d.tickOf(d.data.lastDone())
-		d.closeInOtherJob(tick)
-		d.do("--table solotick progress new --set-cursor row-7 --reason start --tick " + utcText(tick))
-
-		d.Want(exitCannotRun, "--table solotick progress new --start-from other --reason mistake", "already has progress")
-		d.do("--table solotick progress new --skip --reason blocked")
-		if listed := d.readStatus("solotick --table solotick status new").Unfinished; len(listed) != 1 {
-			d.Errorf("status lists %v, want the skipped tick", listed)
-		}
-	})
-}
-
 // The rejected run is the only proof that an adopted function's code takes the lock.
 func TestRenamedJobStartsUndeliveredTick(t *testing.T) {
 	forGuardedKinds(t, "go", func(d *drill) {

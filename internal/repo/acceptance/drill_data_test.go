@@ -54,7 +54,9 @@ func (u *userData) handleInterval(ctx context.Context, run *singleton.Run) error
 		return u.handleTick(ctx, nil)
 	}
 
-	u.compareToken(run)
+	if run.HasInterval() { // a run that waits for its start writes nothing
+		u.compareToken(run)
+	}
 	return singleton.Items(ctx, run, singleton.Loop[string]{
 		Key: func(row string) string { return row }, Handle: u.handleRow,
 		List: func(_ context.Context, after string) ([]string, bool, error) {

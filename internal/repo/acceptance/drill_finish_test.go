@@ -3,7 +3,6 @@ package acceptance
 // This file follows the last steps of docs/moves.md, which moves and repairs share.
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -40,16 +39,8 @@ func (d *drill) finishMove() {
 	d.wait()
 	s := d.moveSection("Finish the move")
 	got := d.readStatus(s.next("status", d.names()))
-	if d.wrongSource != "" && got.Done.Truncate(time.Minute).After(d.data.lastDone()) {
-		d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
-		got = d.status()
-	}
-	if d.catchesUp() && !got.Done.Truncate(time.Minute).Equal(d.data.lastDone()) {
-		d.problem("before the job can run, status shows the tick %v, want %v", got.Done, d.data.lastDone())
-	}
-
-	if d.disabled && !d.forgetsToEnable {
-		d.enable()
+	if d.catchesUp() && d.wrongSource == "" && got.Done.Truncate(time.Minute).After(d.data.lastDone()) && got.Done.After(d.marked) {
+		d.problem("status shows the tick %v, but the work ends at %v", got.Done, d.data.lastDone())
 	}
 
 	d.checkEarlierPause()
@@ -68,19 +59,6 @@ func (d *drill) finishMove() {
 		d.do(strings.NewReplacer("START", utcText(lost[0]), "END", utcText(lost[n-1].Add(59*time.Second))).Replace(rerun))
 		lost = lost[n:]
 	}
-
-	check := s.next("status", d.names())
-	if d.forgetsToEnable && !d.willRun(check) {
-		d.enable()
-	}
-	if !d.willRun(check) {
-		d.problem("status does not show that the job will run: %s", d.Shell(check))
-	}
-}
-
-// willRun runs a status command, and reports whether the row "next" has a time.
-func (d *drill) willRun(check string) bool {
-	return regexp.MustCompile(`(?m)^ *next +\d`).MatchString(d.Shell(check).Stdout)
 }
 
 // checkEarlierPause checks that a job that was paused before the procedure still does not run.

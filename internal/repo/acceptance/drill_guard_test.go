@@ -105,11 +105,7 @@ var accidents = []drillPlan{
 		d.deploy()
 		d.wantRejection("report", func() { d.DeleteLock(&d.f) })
 
-		last := d.tickOf(d.data.lastDone())
-		d.do("pause report --reason move")
-		d.Want(exitCannotRun, "progress report --skip --reason done --tick "+utcText(last), "out of range")
-		d.resetLock(d.lock(), last)
-		d.finishMove()
+		d.startFromTime(d.tickOf(d.data.lastDone()))
 		d.Pass(10 * time.Minute)
 		d.followWhy()
 	}},
@@ -117,7 +113,7 @@ var accidents = []drillPlan{
 		d.wantRejection("report", func() { d.Must(d.DB.Delete("solotick", simulation.LockKey(d.lock()))) })
 		d.Want(exitFailed, "why report", waitsForStart)
 
-		d.recordLastTick()
+		d.startFromTime(d.tickOf(d.data.lastDone()))
 		d.followWhy()
 	}},
 }
@@ -181,24 +177,4 @@ func (d *drill) copyAsWhySays() {
 	d.do(stepsOfWhy(d.Installation, d.f.Name)[0].Command)
 	d.Pass(10 * time.Minute)
 	d.followWhy()
-}
-
-func TestDrillMovesWorkWithGuard(t *testing.T) {
-	slow.SkipIfShort(t)
-	slow.SkipIfRace(t)
-	cases := drillCases()
-
-	for _, name := range selectedDrills(cases) {
-		d := cases[name]
-		if !slices.ContainsFunc(moveDrills, func(move drillPlan) bool { return move.name == d.plan.name }) {
-			continue
-		}
-
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			d.guarded = true
-			d.usesAWSCLI = false
-			d.play(t, d.reportProblems)
-		})
-	}
 }

@@ -51,13 +51,6 @@ func readSection(t *testing.T, page, heading string) *manualSection {
 	return s
 }
 
-// skipTo omits the steps before the first step that contains a word.
-func (s *manualSection) skipTo(word string) {
-	for len(s.steps) > 0 && !slices.Contains(strings.Fields(s.steps[0]), word) {
-		s.steps = s.steps[1:]
-	}
-}
-
 // next returns the next step, which must contain a word, and fills in its placeholders.
 func (s *manualSection) next(word string, values placeholders) string {
 	s.t.Helper()

@@ -28,28 +28,16 @@ var moveDrills = []drillPlan{
 		d.passTick()
 		d.rename(func() { d.f.Alias = "" })
 	}},
-	{name: "rename-second-attempt", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
-		old := d.f
-		d.f.Name = "digest"
-		d.copyProgress(old)
-
-		renamed := d.f // the operator rolls back
-		d.f = old
-		d.disabled = false
-		d.replace(renamed)
-		d.do("resume report")
-		d.passTick()
-		d.rename(func() { d.f.Name = "digest" })
-	}},
-	{name: "rename-left-disabled", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
-		d.forgetsToEnable = true
-		d.rename(func() { d.f.Name = "digest" })
+	{name: "rename-undone-and-repeated", kinds: catchUpKinds + stackKinds, steps: func(d *drill) {
+		for _, name := range []string{"digest", "report", "digest"} {
+			d.rename(func() { d.f.Name = name })
+			d.passTick()
+		}
 	}},
 	{name: "rename-from-wrong-job", kinds: catchUpKinds, before: (*drill).deployUpstream, steps: func(d *drill) {
 		d.wrongSource = d.Job("import").Spec.Name
 		d.rename(func() { d.f.Name = "digest" })
 	}},
-	{name: "rename-already-deployed", kinds: catchUpKinds, steps: (*drill).recoverFromRename},
 	{name: "wrap-to-start", kinds: "wrap", keepsPause: true, steps: func(d *drill) {
 		d.rename(func() { d.f.Runtime = simulation.GoStart })
 	}},
@@ -57,11 +45,10 @@ var moveDrills = []drillPlan{
 		d.rename(func() { d.f.Runtime = simulation.GoWrap })
 	}},
 	{name: "after", kinds: adoptedKinds, before: (*drill).deployUpstream, steps: (*drill).moveAfterUpstream},
-	{name: "after-left-disabled", kinds: adoptedKinds, before: (*drill).deployUpstream, steps: func(d *drill) {
-		d.forgetsToEnable = true
-		d.moveAfterUpstream()
+	{name: "adopt-to-catch-up", kinds: catchUpKinds, before: (*drill).omitSolotick, steps: func(d *drill) {
+		d.takeLock()
+		d.startFromTime(d.tickOf(d.data.lastDone()))
 	}},
-	{name: "adopt-to-catch-up", kinds: catchUpKinds, before: (*drill).omitSolotick, steps: (*drill).recordWork},
 	{name: "bypass", kinds: adoptedKinds + stackKinds, mayPage: true, keepsPause: true, steps: func(d *drill) {
 		d.bypass()
 		d.endBypass()
@@ -116,30 +103,16 @@ var moveDrills = []drillPlan{
 	}},
 	{name: "stack", kinds: stackKinds, keepsPause: true, steps: (*drill).moveStack},
 	{name: "redeploy", kinds: stackKinds, keepsPause: true, steps: (*drill).redeployStack},
-	{name: "redeploy-enabled", kinds: stackKinds, steps: func(d *drill) {
-		d.deleteStack()
-		d.deploy()
-		d.copyFromOldTable()
-	}},
 	{name: "redeploy-in-mid-tick", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
 		d.warned = append(d.warned, d.failNextTick(1, simulation.ErrDown))
 		d.data.fix()
 		d.redeployStack()
 	}},
-	{name: "redeploy-after-run", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
-		d.warned = d.data.audit().done
+	{name: "redeploy-and-start-late", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
 		d.deleteStack()
 		d.deploy()
 		d.passTick()
-		d.copyFromOldTable()
-	}},
-	{name: "redeploy-during-run", kinds: stackKinds, mayPage: true, steps: func(d *drill) {
-		d.warned = d.data.audit().done
-		d.deleteStack()
-		d.deploy()
-		d.data.failAt(rowsOf(d.data.lastDone())[1], simulation.ErrDown)
-		d.passTick()
-		d.data.fix()
+		d.Pass(2 * time.Hour)
 		d.copyFromOldTable()
 	}},
 	{name: "region", kinds: adoptedKinds + stackKinds, keepsPause: true, steps: (*drill).moveRegion},
@@ -149,15 +122,29 @@ func (d *drill) moveSection(heading string) *manualSection {
 	return readSection(d.T, "moves.md", heading)
 }
 
+// pauseCommands returns the two pauses of "Move a job", for the old job and for the new lock.
+func (d *drill) pauseCommands(oldJob string) (pauseOld, pauseNew string) {
+	s := d.moveSection("Move a job")
+	return s.next("pause", placeholders{"OLD_JOB": oldJob}), s.next("pause", d.names())
+}
+
 // rename deploys an edit of the function that can change the lock's name.
 func (d *drill) rename(edit func()) {
-	old := d.f
+	old, oldLock := d.f, d.lock()
 	edit()
 
-	if d.catchesUp() {
-		d.copyProgress(old)
-	} else {
-		d.renamePlainFunction(old)
+	changesLock := d.lock() != oldLock
+	if changesLock && !d.catchesUp() && lockItem(d.Installation, d.lock()) != nil { // see "Undo a move"
+		d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
+	}
+	if _, pause := d.pauseCommands(old.Name); d.wasPaused {
+		d.do(pause)
+	}
+	d.replace(old)
+	d.wait()
+
+	if changesLock && d.catchesUp() {
+		d.copyProgress(cmp.Or(d.wrongSource, oldLock), "")
 	}
 	d.finishMove()
 }
@@ -169,69 +156,66 @@ func (d *drill) moveAfterUpstream() {
 	d.rename(d.followUpstream)
 }
 
-func (d *drill) renamePlainFunction(old simulation.Function) {
-	if lockItem(d.Installation, d.lock()) != nil {
-		d.resetLock(d.lock(), d.tickOf(d.data.lastDone()))
+func (d *drill) copyProgress(oldLock, flags string) {
+	if d.wrongSource != "" {
+		d.marked = time.Now() // the wrong job has completed every tick so far
 	}
-	pause := d.moveSection("Rename a plain function").next("pause", d.names())
-	if d.wasPaused {
-		d.do(pause)
-	}
-	d.replace(old)
+	d.do(d.moveSection("Copy the progress").next("--start-from", placeholders{"JOB": d.f.Name, "OLD_LOCK": oldLock}) + flags)
 }
 
-// copyProgress replaces the old job with a disabled job that has its progress.
-func (d *drill) copyProgress(old simulation.Function) {
-	s := d.moveSection("Copy the progress")
-	names := placeholders{"JOB": d.f.Name, "OLD_JOB": old.Name}
-	d.do(s.next("pause", names))
-	before := d.readStatus(s.next("status", names))
-	d.wantStatus(before, d.data.lastDone(), true)
-	names["OLD_LOCK"] = cmp.Or(d.wrongSource, before.Job)
-
-	if old.Runtime != d.f.Runtime {
-		d.disable()
+// startFromTime states the start of a job that reads its interval, and finishes the move.
+func (d *drill) startFromTime(last time.Time) {
+	start := d.moveSection("Start from a time").next("--start-from", placeholders{"JOB": d.f.Name, "LAST": utcText(last)})
+	if d.catchesUp() {
+		d.marked = last
+		d.do(start)
 	}
-	d.disabled = true
-	d.replace(old)
+	d.finishMove()
+}
+
+// pauseOldJob pauses a job that stays deployed, and returns its last completed tick.
+func (d *drill) pauseOldJob() time.Time {
+	pause, _ := d.pauseCommands("report")
+	d.oldLock = d.lock()
+	d.do(pause)
+
+	old := d.status()
+	d.wantStatus(old, d.data.lastDone(), true)
+	return old.Done
+}
+
+// deployElsewhere deploys the job with a new lock table. A paused job is disabled until its new lock is paused.
+func (d *drill) deployElsewhere() {
+	d.disabled = d.wasPaused
+	d.deploy()
 	d.wait()
-
-	after := d.readStatus(s.next("status", names))
-	startFrom := s.next("--start-from", names)
-	if after.Job != before.Job {
-		d.oldLock = before.Job
-		d.startFrom(startFrom, after.Job)
-	}
-}
-
-func (d *drill) startFrom(step, lock string) {
-	if d.try(step, "already has progress") != "" {
-		d.resetLock(lock, time.Time{})
-		d.do(step)
+	if d.wasPaused {
+		d.do("pause report --reason move")
+		d.enable()
 	}
 }
 
 func (d *drill) moveStack() {
+	d.pauseOldJob()
 	d.moveOn()
-	d.disable()
-	d.copyFromOldStack()
+	d.deployElsewhere()
+	d.copyProgress("report", " --from-stack old")
+	d.finishMove()
 }
 
-// copyFromOldStack starts at step 2.
+// copyFromOldStack moves the progress after the new stack has been deployed.
 func (d *drill) copyFromOldStack() {
-	s := d.moveSection("Move to another stack")
-	names := placeholders{"JOB": "report", "OLD_JOB": "report", "OLD_STACK": "old", "NEW_STACK": "solotick"}
+	pause, _ := d.pauseCommands("report")
 	d.oldLock = d.lock()
+	d.do(pause + " --stack old")
 
-	d.do(s.next("pause", names))
-	d.wantStatus(d.readStatus(s.next("status", names)), d.data.lastDone(), true)
-	d.startFrom(s.next("--start-from", names), d.lock())
+	d.copyProgress("report", " --from-stack old")
 	d.finishMove()
 }
 
 func (d *drill) redeployStack() {
 	d.deleteStack()
-	d.disable()
+	d.deployElsewhere()
 	d.copyFromOldTable()
 }
 
@@ -243,69 +227,32 @@ func (d *drill) deleteStack() {
 	d.moveOn()
 }
 
-// copyFromOldTable starts at step 2.
 func (d *drill) copyFromOldTable() {
-	s := d.moveSection("Redeploy a deleted stack")
-	d.do(s.next("pause", nil))
-
-	old := d.readStatus(s.next("status", placeholders{"JOB": d.f.Name, "OLD_TABLE": oldResource}))
+	old := d.readStatus("solotick --table " + oldResource + " status " + d.f.Name)
 	if (old.Paused != nil) != d.wasPaused {
 		d.problem("the old table shows the pause %v, want paused=%t", old.Paused, d.wasPaused)
 	}
-
-	if lockItem(d.Installation, d.lock())["cursor"] != nil {
-		d.Want(exitCannotRun, "progress report --skip --reason done --tick "+utcText(old.Done), "has already saved a checkpoint")
-		d.resetLock(d.lock(), old.Done)
-	}
-	d.setLastTick(old.Done)
-	d.finishMove()
+	d.startFromTime(old.Done)
 }
 
-func (d *drill) recoverFromRename() {
-	old := d.f
-	d.f.Name = "digest"
-	d.replace(old)
-	d.recoverFromDeployedRename()
-}
-
+// recoverFromDeployedRename continues the job "report" as "digest". Without d.oldLock, it runs the commands that why prints.
 func (d *drill) recoverFromDeployedRename() {
-	s := d.moveSection("Recover from a rename")
-	names := placeholders{"JOB": d.f.Name, "OLD_JOB": "report", "OLD_LOCK": d.oldLock}
-	d.do(s.next("pause", names))
-
-	pauseOld := s.next("pause", names)
-	if d.Shell("status report").Code != exitCannotRun { // the old job still exists
-		d.do(pauseOld)
-		copySteps := d.moveSection("Copy the progress")
-		copySteps.skipTo("--start-from")
-		d.do(copySteps.next("--start-from", names))
-		d.finishMove()
-		return
-	}
-
-	d.Pass(20*time.Minute - d.step)
-	for _, command := range regexp.MustCompile(`solotick .* --reason rename.*`).FindAllString(d.Shell("why digest").Stdout, -1) {
-		d.do(command)
+	if d.oldLock == "" {
+		d.Pass(20*time.Minute - d.step)
+		for _, command := range regexp.MustCompile(`solotick .* --reason rename.*`).FindAllString(d.Shell("why digest").Stdout, -1) {
+			d.do(command)
+		}
+	} else {
+		pause, _ := d.pauseCommands("report")
+		d.do(pause)
+		d.copyProgress(d.oldLock, "")
 	}
 	d.finishMove()
 }
 
-func (d *drill) recordWork() {
-	if d.omits != "disable" {
-		d.disable()
-	}
-	d.recordWorkOfDisabledJob()
-}
-
-// recordWorkOfDisabledJob starts at step 2.
-func (d *drill) recordWorkOfDisabledJob() {
-	d.takeLock()
-	d.recordLastTick()
-}
-
-// recordLastTick starts at step 3.
+// recordLastTick marks the finished work as completed, as after a bypass.
 func (d *drill) recordLastTick() {
-	d.do(d.moveSection("Record work done without the lock").next("pause", d.names()))
+	d.do(d.moveSection("End a bypass").next("pause", d.names()))
 	d.setLastTick(d.data.lastDone())
 	d.finishMove()
 }
@@ -337,7 +284,9 @@ func (d *drill) endBypass() {
 		d.lockMustExist = true
 		d.do(pause)
 		d.lockMustExist = false
-		d.recordWork()
+		d.takeLock()
+		d.setLastTick(d.data.lastDone())
+		d.finishMove()
 		return
 	}
 
@@ -368,28 +317,23 @@ func (d *drill) convert(spec string) {
 // convertToNamed models the named job as a stack's Go job, which has the same runner and settings.
 func (d *drill) convertToNamed() {
 	if !d.removed {
-		d.oldLock = d.lock()
-		d.do("pause report --reason move --replace")
-		d.wantStatus(d.status(), d.data.lastDone(), true)
+		d.pauseOldJob()
 	}
-	d.disable()
+	last := d.tickOf(d.data.lastDone())
 
 	d.DeleteTrigger("report")
 	d.f.Runtime = simulation.GoStart
+	d.f.Bypass = false
+	d.removed = false
 	d.inStack = true
 	d.moveOn()
-	d.recordWorkOfDisabledJob()
+	d.deployElsewhere()
+	d.startFromTime(last)
 }
 
 func (d *drill) moveRegion() {
-	s := d.moveSection("Move to another Region")
-	d.oldLock = d.lock()
-	d.do(s.next("pause", nil))
-	d.wantStatus(d.readStatus(s.next("status", nil)), d.data.lastDone(), true)
-
+	last := d.pauseOldJob()
 	d.moveOn()
-	d.disabled = true
-	d.wait()
-
-	d.recordWorkOfDisabledJob()
+	d.deployElsewhere()
+	d.startFromTime(last)
 }

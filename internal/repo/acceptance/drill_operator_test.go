@@ -15,6 +15,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/internal/ops/status"
 	"github.com/solotick/solotick/internal/repo/accounttest"
@@ -63,7 +64,7 @@ func (d *drill) enter(line string) simulation.Output {
 
 	for _, at := range drillJobName.FindAllStringIndex(line, -1) {
 		out := d.Shell(line[:at[1]] + "-2" + line[at[1]:])
-		warns := strings.Contains(out.Stderr, "No lock with this name") && d.lockMustExist
+		warns := strings.Contains(out.String(), "No lock with this name") && d.lockMustExist
 		if out.Code == exitOK && !warns {
 			return out
 		}
@@ -149,8 +150,11 @@ func (d *drill) deploy() {
 		f.Work = d.data.handleInterval
 	}
 
-	if d.guarded {
+	switch {
+	case d.guarded:
 		f.Variables = append(slices.Clip(f.Variables), firstRunBy(d.firstRunDate()))
+	case time.Now().After(simulation.Night): // only the first deployment assumes a start
+		f.Variables = append(slices.Clip(f.Variables), firstrun.Variable+"=")
 	}
 
 	if d.inStack {
@@ -173,7 +177,7 @@ func (d *drill) deploy() {
 	}
 }
 
-// firstRunDate returns the date that the manual advises: the first night for a new job, and otherwise yesterday.
+// firstRunDate returns the first night for a new job, and otherwise yesterday.
 func (d *drill) firstRunDate() time.Time {
 	if time.Now().Before(simulation.Night) {
 		return simulation.Night
@@ -181,7 +185,7 @@ func (d *drill) firstRunDate() time.Time {
 	return time.Now().Add(-simulation.Day)
 }
 
-// disable follows "Disable a job". Later deployments keep the job disabled.
+// disable disables the job. Later deployments keep it disabled.
 func (d *drill) disable() {
 	d.disabled = true
 	if d.inStack {

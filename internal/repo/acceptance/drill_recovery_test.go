@@ -200,7 +200,7 @@ func TestStartFromSaysHowToCloseWorkAgain(t *testing.T) {
 func TestInterruptedStartFromKeepsWorkClosed(t *testing.T) {
 	forGuardedKinds(t, "go", func(d *drill) {
 		startFrom := d.renameRepairedJob()
-		allow := d.deny("UpdateItem", "LOCK#")
+		allow := d.deny("UpdateItem", "LOCK#"+d.lock())
 		d.Want(exitCannotRun, startFrom, "dynamodb:UpdateItem")
 		allow()
 

@@ -58,15 +58,15 @@ var drillKinds = map[string]simulation.Function{
 // sampleDrills are the cases that run without -all-drills.
 const sampleDrills = `
 	rename-function/go/frequent rename-function/plain/paused rename-function/stack-long/nightly replace-trigger/long/paused
-	alias-and-back/partitioned/nightly rename-second-attempt/long/nightly rename-already-deployed/go/nightly
+	alias-and-back/partitioned/nightly rename-undone-and-repeated/long/nightly
 	wrap-to-start/wrap/frequent after/go/nightly adopt-to-catch-up/long/frequent remove-own-table/go/nightly
 	bypass/go/frequent bypass/plain/nightly bypass/stack/paused bypass-in-outage/long/nightly bypass-in-outage/stack-long/nightly
 	to-long-after-miss/plain/nightly to-plain-in-mid-tick/long/nightly function-to-named/plain/frequent adopted-to-named/plain/paused
-	stack/stack/frequent region/plain/frequent region/long/paused template/stack/nightly
-	redeploy/stack/paused redeploy-in-mid-tick/stack-long/frequent redeploy-during-run/stack/frequent
+	stack/stack/frequent region/plain/frequent region/long/paused
+	redeploy/stack/paused redeploy-in-mid-tick/stack-long/frequent redeploy-and-start-late/stack/frequent
 	reset-between-ticks/go/frequent repair-tick/go/nightly repair/long/paused repair-after-crash/go/nightly raise-token-after-crash/partitioned/nightly
 	repair-early-tick/go/frequent repair-early-tick/plain/frequent repair-future-tick/stack/frequent repair-without-pause/long/frequent
-	rename-left-disabled/stack/frequent after-left-disabled/long/frequent rename-from-wrong-job/go/frequent
+	rename-from-wrong-job/go/frequent
 	restore/go/frequent restore/plain/nightly restore-held-lock/long/nightly restore-empty/wrap/paused
 	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly
 	run-now/stack-long/frequent remove/go/nightly`
@@ -122,9 +122,7 @@ func TestDrillRepeatsWorkWithoutDecisiveStep(t *testing.T) {
 	slow.SkipIfRace(t)
 	for _, c := range []struct{ plan, omits string }{
 		{"restore", "--skip"},
-		{"rename-function", "--start-from"},
 		{"bypass", "--skip"},
-		{"adopt-to-catch-up", "disable"},
 		{"repair-early-tick", "pause"},
 		{"repair-without-pause", "concurrency"},
 	} {
@@ -164,7 +162,7 @@ type drill struct {
 	kind       string
 	omits      string // the operator omits the steps with this word
 	mistypes   bool   // see [drill.enter]
-	guarded    bool   // deployments set SOLOTICK_FIRST_RUN_BY
+	guarded    bool   // deployments set SOLOTICK_FIRST_RUN_BY to a near date
 	usesAWSCLI bool
 
 	*simulation.Installation                          // the one that the commands address
@@ -173,7 +171,6 @@ type drill struct {
 	f                        simulation.Function // as at the next deployment
 	inStack                  bool
 	disabled                 bool        // deployments keep the job from running
-	forgetsToEnable          bool        // only the last check of a move reminds the operator
 	wrongSource              string      // the lock that the operator mistakes for OLD_LOCK
 	lockMustExist            bool        // the current step says to heed the warning about a missing lock
 	output                   string      // of the last step

@@ -42,7 +42,7 @@ type call struct {
 	f         *Function
 	behavior  Function // a copy of f from the start of the call
 	tick      time.Time
-	catchesUp bool // the handler processes the interval from Run.Since
+	catchesUp bool // the handler processes the time in Run.Interval
 }
 
 // handle calls a function's handler. The run is nil if the function takes no lock.

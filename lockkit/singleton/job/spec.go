@@ -173,11 +173,10 @@ type Spec struct {
 	ExpectedInterval time.Duration
 
 	// CatchUp limits how far before its tick a run's interval can start. Anything older is
-	// reported as a gap and is not processed. It also sets the length of the first interval. It
+	// reported as a gap and is not processed. It does not state a deployed job's start. It
 	// must be at least MinInterval and at least ExpectedInterval.
 	//
-	// The default is no limit. The first interval is then three times ExpectedInterval, or
-	// starts at the zero time if ExpectedInterval is also 0.
+	// The default is no limit.
 	CatchUp time.Duration
 
 	// MaxCursor is the maximum size of a checkpoint's cursor in bytes, up to MaxCursorLimit. The
