@@ -78,7 +78,10 @@ func limitLocalRange(ctx context.Context, c *operator.Client, r RunRequest, firs
 	return ctx.Err()
 }
 
-// ExplainWait returns an error with the commands that state a start, if a run has not completed and its job waits
+// WaitError means that a job waits for its start, so no run can do its work.
+type WaitError struct{ error }
+
+// ExplainWait returns a [WaitError] with the commands that state a start, if a run has not completed and its job waits
 // for one. It returns nil otherwise, if the run has its own diagnosis, or if the lock cannot be read.
 func ExplainWait(ctx context.Context, c *operator.Client, r RunRequest, ran Ran) error {
 	if ran.Done() || ran.Why != nil {
@@ -90,7 +93,7 @@ func ExplainWait(ctx context.Context, c *operator.Client, r RunRequest, ran Ran)
 
 	start, err := c.Start(ctx, r.Job)
 	if err != nil {
-		return fmt.Errorf("%s is waiting for its start: see `%s`: %w", r.Job.Name(), r.FormatCommand("why", r.Job.Spec.Name), err)
+		return WaitError{fmt.Errorf("%s is waiting for its start: see `%s`: %w", r.Job.Name(), r.FormatCommand("why", r.Job.Spec.Name), err)}
 	}
-	return operator.WithSteps(start.Summary(), start.Steps(), r.FormatCommand)
+	return WaitError{operator.WithSteps(start.Summary(), start.Steps(), r.FormatCommand)}
 }

@@ -3,7 +3,6 @@ package acceptance
 import (
 	"cmp"
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -49,19 +48,6 @@ func TestTrialBackfillOfNewCalendarDropsNoPeriod(t *testing.T) {
 		m.Want(exitOK, m.commandIn(m.wantRejected("run billing --from 06:00 --to 06:00"), "--start-from"))
 
 		m.finish(simulation.Night)
-	})
-}
-
-func TestForcedBackfillProcessesTimeBeforeStart(t *testing.T) {
-	withMover(t, movedKinds["long job"], func(m *mover) {
-		m.deploy("billing")
-		m.Want(exitOK, "progress billing --reason new --start-from 01:00")
-
-		problem := m.wantRejected("progress billing --reason earlier --start-from 2000-01-02T22:00:00Z")
-		backfill := strings.NewReplacer("START", "2000-01-02T23:00:00Z", "END", "2000-01-03T01:00:00Z").Replace(quotedCommand(problem))
-		m.Want(exitOK, backfill)
-
-		m.finish(simulation.Night.Add(-4 * time.Hour))
 	})
 }
 
@@ -120,5 +106,21 @@ func TestManualRunCompletesWaitingTickIfHandlerNoLongerAsks(t *testing.T) {
 		m.kind.work = func(*mover, context.Context, *singleton.Run) error { return nil }
 
 		m.Want(exitOK, "run billing --tick now")
+	})
+}
+
+func TestOtherRecoveryCommandsPointToStart(t *testing.T) {
+	forMovedKinds(t, func(m *mover) {
+		m.establish()
+		m.rename("invoices")
+		m.ticks(1)
+
+		m.Want(exitOK, "run --due", "waiting for its start")
+		m.Want(exitOK, "resume invoices", "waiting for its start")
+		forced := m.Want(exitFailed, "run invoices --tick 05:00 --force").String()
+		wantAbsent(m.Installation, forced, "--resume", "run solotick why")
+		m.Want(exitOK, m.commandIn(forced, "--start-from"))
+
+		m.finish(simulation.Night)
 	})
 }
