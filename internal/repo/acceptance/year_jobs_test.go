@@ -242,6 +242,9 @@ func (y *year) addJob(schedule yearSchedule, function simulation.Function) *year
 	}
 	function.Takes = 15 * time.Second
 	function.Work = j.work
+	if j.isPlain() { // it never asks for its interval, so even a rename needs no start
+		function.Variables = []string{deployedDefault}
+	}
 	y.Deploy(j.function)
 	if function.Spec != yearAfterSpec {
 		j.trigger = function.Name
