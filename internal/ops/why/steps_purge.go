@@ -83,6 +83,6 @@ func recoveredFrom(f *Facts, queue Queue) bool {
 		return false
 	}
 	gapReachesNewest := lock.Gap != nil && !lock.Gap.To.Before(queue.Newest)
-	newestCompleted := !queue.Newest.After(lock.Tick)
+	newestCompleted := !queue.Newest.After(lock.Tick) && !health.OnlyStated(lock)
 	return newestCompleted && !gapReachesNewest
 }

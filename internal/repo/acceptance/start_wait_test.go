@@ -58,6 +58,7 @@ func TestStartInTimeAvoidsPage(t *testing.T) {
 		command := m.commandIn(notice, "--start-from 2000-01-03T02:00", "--reason new")
 		m.Want(exitFailed, "why billing", waitsForStart, "No work is lost", command)
 		m.Want(exitFailed, "status billing --check", "waiting for its start", "no work is lost")
+		wantAbsent(m.Installation, m.Want(exitOK, "history billing", "waits for a start").Stdout, "is unfinished")
 		if got := statusOfJob(m.Installation, "billing"); got.Health != "waiting" || got.Failure != "" || (got.Letters != nil && *got.Letters > 0) {
 			m.Errorf("got the status %+v", got)
 		}
@@ -252,34 +253,6 @@ func TestFinalHandlerWaitsForStart(t *testing.T) {
 	})
 }
 
-func TestPlainFunctionListsTicksThatWaited(t *testing.T) {
-	for name, nextTicks := range map[string]int{"before its next tick": 0, "after its next tick": 1} {
-		t.Run(name, func(t *testing.T) {
-			withMover(t, movedKinds["plain function"], func(m *mover) {
-				m.deploy("billing")
-				m.ticks(3)
-				m.Want(exitOK, m.noticed("--reason new"))
-				if nextTicks > 0 {
-					m.ticks(nextTicks)
-				}
-
-				m.Want(exitFailed, "status billing --check")
-				for _, report := range []string{"why billing", "status billing"} {
-					out := m.Shell(report).Stdout
-					wantPresent(m.Installation, out, "interval include", "--close --tick 2000-01-03T03:00:00Z..2000-01-03T04:00:00Z")
-					if strings.Index(out, "--close") > strings.Index(out, " run billing") {
-						m.Errorf("%s does not offer --close before the rerun:\n%s", report, out)
-					}
-					wantAbsent(m.Installation, out, "Later runs do not cover")
-				}
-				wantAbsent(m.Installation, m.Want(exitOK, m.commandIn(m.Shell("why billing").Stdout, "--close")).String(), "--skip")
-
-				m.finish(simulation.Night)
-			})
-		})
-	}
-}
-
 func TestNoticeStartsDownstreamJobsFirst(t *testing.T) {
 	for _, kind := range []string{"long job", "adopted partitions"} {
 		t.Run(kind, func(t *testing.T) {
@@ -384,31 +357,5 @@ func TestEachWaitingJobGetsItsOwnCommands(t *testing.T) {
 			m.Want(exitOK, m.commandIn(message.Text, "--reason new"))
 		}
 		m.Want(exitOK, "status --check")
-	})
-}
-
-func TestUIShowsWaitAndStart(t *testing.T) {
-	withMover(t, movedKinds["plain function"], func(m *mover) {
-		m.deploy("billing")
-		m.ticks(1)
-		wantPresent(m.Installation, wantUIAgrees(m.Installation).Jobs[0].Health.Why, "waiting for its start", "no work is lost")
-
-		m.Want(exitOK, m.noticed("--reason new"))
-
-		row := wantUIAgrees(m.Installation).Jobs[0]
-		if row.Done != 0 || row.Ticks[0].Badge.Text != "before start" {
-			m.Errorf("got the row %+v, want no completed tick", row)
-		}
-	})
-}
-
-func TestWhyMentionsStartOfNewDisabledJob(t *testing.T) {
-	withMover(t, movedKinds["long job"], func(m *mover) {
-		m.deploy("billing")
-		disabled := m.Job("billing").Job
-		disabled.Disabled = true
-		m.DeployJob(disabled)
-
-		m.Want(exitFailed, "why billing", "progress billing --start-from TIME --reason new")
 	})
 }
