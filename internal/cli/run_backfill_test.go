@@ -175,6 +175,9 @@ func TestBackfillFinishesEveryTick(t *testing.T) {
 		for _, done := range []int{0, 4, 10} {
 			runInVirtualTime(t, fmt.Sprint(name, ", completed up to ", done), func(t *testing.T) {
 				l := newLedger(t, done, change)
+				if done == 0 {
+					l.want(exitOK, "progress ledger --reason new --yes --start-from "+january(2).Format(time.RFC3339))
+				}
 				l.want(exitOK, backfillLedger+" --yes", "3 of 3: 2026-01-05 04:00 CET")
 				l.wantIntervals("2-3", "3-4", "4-5")
 			})
