@@ -12,6 +12,14 @@ func (a *acquisition) heldError(alive bool) *HeldError {
 	return &HeldError{Lock: a.name, Table: a.t.table, Holder: r.holder, Token: r.token, Lease: r.lease, Alive: alive}
 }
 
+func (a *acquisition) abandonedError() error {
+	now := a.t.clock.Now()
+	age := now.Wall - a.seen.sent
+	remaining := max(a.seen.due(&a.t.cfg, now)-now.Mono, 0)
+	return fmt.Errorf("%w: %s (token %d, lease %s) last renewed %s ago; to take over, pass WithClockExpiry, call Acquire, or retry on the same LockTable after %s",
+		ErrAbandoned, formatHolder(a.seen.holder), a.seen.token, a.seen.lease, age.Round(time.Second), remaining.Round(time.Millisecond))
+}
+
 // wrap adds the operation, lock and table to err. If ctx was canceled, wrap reports the
 // context's error instead, followed by the last observed holder and request error.
 func (a *acquisition) wrap(ctx context.Context, err error) error {

@@ -164,7 +164,7 @@ func firstToken(sent clock.Instant) int64 { return sent.Wall.Milliseconds() + 1 
 // evaluate classifies an item from a read or a rejected write. The item may be invalid,
 // written by an earlier attempt of this call, rejected by the extension, held, or free.
 func (a *acquisition) evaluate(ctx context.Context, item Item) error {
-	now := a.t.clock.Now().Mono
+	now := a.t.clock.Now()
 	if a.onResponse != nil {
 		a.onResponse()
 	}
@@ -201,7 +201,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		a.t.cache.observe(a.name, a.lease, &r, &a.seen, now)
 	} else {
 		a.t.cache.forget(a.name)
-		a.seen = observation{r, now}
+		a.seen = observation{record: r, since: now.Mono}
 	}
 	if a.t.cfg.clockExpiry {
 		a.seen.backdate(a.t.clock.Now(), a.t.cfg.expirySkew)

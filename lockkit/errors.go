@@ -23,6 +23,10 @@ import (
 var (
 	// ErrHeld means that another holder has the lock; see [HeldError].
 	ErrHeld = errors.New("lockkit: lock is held")
+	// ErrAbandoned means that [LockTable.TryAcquire] found a lease that expired over ten minutes
+	// ago, but may not take over yet. The holder is probably dead, so do not skip the work. The error
+	// is transient, and does not match [ErrHeld].
+	ErrAbandoned = errors.New("lockkit: lock is abandoned")
 	// ErrNotALock means that the item at the lock's key is not a valid lock; see
 	// [NotALockError].
 	ErrNotALock = errors.New("lockkit: not a lock")
@@ -136,14 +140,14 @@ func (e *EndedError) Unwrap() error { return e.Err }
 // IsTransient reports whether a failed acquire may succeed later. Callers should wait before
 // retrying.
 //
-// Throttling, network failures, outages, and unavailable or expired credentials are transient.
-// A missing table, permission or Region is permanent, as is an invalid endpoint or lock item.
-// IsTransient returns false for nil.
+// Throttling, network failures, outages, unavailable or expired credentials, and [ErrAbandoned] are
+// transient. A missing table, permission or Region is permanent, as is an invalid endpoint or lock
+// item. IsTransient returns false for nil.
 func IsTransient(err error) bool {
 	if err == nil {
 		return false
 	}
-	if transient(err) {
+	if transient(err) || errors.Is(err, ErrAbandoned) {
 		return true
 	}
 	if _, invalid := errors.AsType[*smithy.InvalidParamsError](err); invalid {

@@ -153,11 +153,10 @@ func TestClockExpiryIsIgnoredUnderDebugger(t *testing.T) {
 		if err := (clock.Pauses{Since: time.Now()}).Write(file); err != nil {
 			w.t.Fatal(err)
 		}
-		time.Sleep(3 * lease)
+		time.Sleep(time.Hour)
 
-		if _, err := w.process(clockExpiry).TryAcquire(w.t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
-			t.Errorf("got %v, want ErrHeld", err)
-		}
+		w.wantTry(w.process(clockExpiry), lockkit.ErrHeld)
+		w.wantTry(w.process(), lockkit.ErrHeld)
 	})
 }
 

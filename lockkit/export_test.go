@@ -57,8 +57,9 @@ func AppearsHeld(l *Lease) bool {
 // CacheObservation adds a held lock to t's cache, as if an acquire had observed it. The after
 // argument moves the time of the observation into the future.
 func CacheObservation(t *LockTable, name, holder string, lease, after time.Duration) {
-	now := t.clock.Now().Mono + after
-	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Milliseconds(), lease: lease}
+	now := t.clock.Now()
+	now.Mono += after
+	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Mono.Milliseconds(), lease: lease}
 	t.cache.observe(name, lease, &r, &observation{}, now)
 }
 

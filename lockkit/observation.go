@@ -14,6 +14,30 @@ import (
 type observation struct {
 	record
 	since time.Duration
+
+	age       time.Duration // of the holder's timestamp when the version was first seen; 0 if unknown
+	abandoned bool          // the lease had expired over abandonedAfter earlier, by that timestamp
+}
+
+// abandonedAfter is how long ago a lease must have expired before TryAcquire returns ErrAbandoned.
+// It is far above any usual clock skew.
+const abandonedAfter = 10 * time.Minute
+
+// judgeAge sets age and abandoned. The previous argument is the LockTable's last observation of the
+// lock, or zero. The result never allows a takeover, because it compares two machines' clocks.
+func (o *observation) judgeAge(previous *observation, now clock.Instant) {
+	if previous.matches(&o.record) {
+		o.age = previous.age
+		o.abandoned = previous.abandoned
+		return
+	}
+
+	o.age = 0
+	if o.sent != 0 {
+		o.age = max(now.Wall-o.sent, 0)
+	}
+	// If the clocks disagree, every renewal of a live holder looks equally old, so count only the growth.
+	o.abandoned = o.age-previous.age > add(o.lease, abandonedAfter)
 }
 
 // matches reports whether r has the observed owner and version.
@@ -103,21 +127,23 @@ func (c *observationCache) get(name string, lease, now time.Duration) (observati
 
 // observe updates the cache and the caller's observation o with the lock record r. If r's version
 // was seen before, observe keeps the earlier time, so the wait for a takeover does not restart.
-func (c *observationCache) observe(name string, lease time.Duration, r *record, o *observation, now time.Duration) {
+func (c *observationCache) observe(name string, lease time.Duration, r *record, o *observation, now clock.Instant) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	if !o.matches(r) {
-		o.since = now
+		o.since = now.Mono
 	}
 	o.record = *r
-	if cached, ok := c.entries[name]; ok && cached.matches(r) {
+	cached, ok := c.entries[name]
+	if ok && cached.matches(r) {
 		o.since = min(o.since, cached.since)
 	}
+	o.judgeAge(&cached.observation, now)
 
-	c.put(name, *o, lease, now)
-	if c.bytes > maxCacheBytes && now-c.lastEviction >= evictionInterval {
-		c.evict(now)
+	c.put(name, *o, lease, now.Mono)
+	if c.bytes > maxCacheBytes && now.Mono-c.lastEviction >= evictionInterval {
+		c.evict(now.Mono)
 	}
 }
 

@@ -289,7 +289,8 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 		get = func() (*lockkit.Lease, error) {
 			for {
 				l, err := p.locks.TryAcquire(acquireCtx, name, duration, until()...)
-				if l != nil || !errors.Is(err, lockkit.ErrHeld) || !p.sleep(acquireCtx, w.plan.Lease/4) {
+				held := errors.Is(err, lockkit.ErrHeld) || errors.Is(err, lockkit.ErrAbandoned)
+				if l != nil || !held || !p.sleep(acquireCtx, w.plan.Lease/4) {
 					return l, err
 				}
 			}
@@ -306,7 +307,7 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	switch {
 	case ok && held.Alive && r.Method == byGiveUpWhenAlive:
 		w.ledger.checkAlive(p.id, w.ledger.changes-changes)
-	case ok || acquireCtx.Err() != nil || p.disturbedSince(c.since):
+	case ok || errors.Is(err, lockkit.ErrAbandoned) || acquireCtx.Err() != nil || p.disturbedSince(c.since):
 	default:
 		w.ledger.violate(accurateResults, "an acquire of process %d failed without a fault: %v", p.id, err)
 	}

@@ -106,7 +106,11 @@ func (c contention) secondCallerWorks(t *testing.T, call lockCall) (worked bool)
 
 	time.Sleep(c.arrives)
 	err := call.run(t.Context(), db.Client(), tick, func() { worked = true })
-	if err != nil && !errors.Is(err, lockkit.ErrHeld) {
+	abandoned := call == callTryWithoutExpiry && c.crashes && c.arrives == time.Hour
+	if errors.Is(err, lockkit.ErrAbandoned) != abandoned {
+		t.Errorf("got %v, want ErrAbandoned: %t", err, abandoned)
+	}
+	if err != nil && !abandoned && !errors.Is(err, lockkit.ErrHeld) {
 		t.Fatal(err)
 	}
 	return worked
