@@ -144,7 +144,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 	}
 
 	for {
-		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, returnFailures)...)
+		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, PollAtRenewals(), returnFailures)...)
 		if err == nil {
 			return l, nil
 		}

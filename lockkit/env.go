@@ -16,9 +16,8 @@ import (
 //	SOLOTICK_LOCK_SORT_KEY        the sort key, or "none"; the default is "sk"
 //	SOLOTICK_LOCK_TTL_ATTRIBUTE   the TTL attribute; if set, unused locks expire after 30 days
 //
-// Its other defaults suit a Lambda function that holds locks briefly. It uses
-// [WithAdaptivePolling], logs to [slog.Default], and labels leases with the function's log stream.
-// The options override the variables and these defaults.
+// It labels leases with the Lambda function's log stream. The options override the variables and
+// that label.
 //
 // A job in a project stack already has these variables, so it can call NewFromEnv. In a job that
 // uses the installation, call [New] instead. Setting SOLOTICK_LOCK_TABLE there moves the job's own
@@ -36,7 +35,6 @@ func NewFromEnv(client Client, opts ...Option) (*LockTable, error) {
 		WithTTL(env.TTLAttribute, 0),
 		WithHolderLabel(env.Holder),
 		WithLogger(slog.Default()),
-		WithAdaptivePolling(),
 	}
 	return New(client, env.Table, append(defaults, opts...)...)
 }

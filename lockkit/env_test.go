@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -56,27 +55,4 @@ func TestNewFromEnvRejectsInvalidTable(t *testing.T) {
 			t.Errorf("the error lacks %s: %v", want, err)
 		}
 	}
-}
-
-func TestNewFromEnvWaitsBrieflyForShortHold(t *testing.T) {
-	t.Setenv("SOLOTICK_LOCK_TABLE", table)
-
-	inWorld(t, func(w *world) {
-		wait := func(opts ...lockkit.Option) time.Duration {
-			first := w.acquire(w.process())
-			time.AfterFunc(30*time.Millisecond, func() { first.Release(w.t.Context()) })
-
-			began := time.Now()
-			second := w.acquire(w.processFromEnv(opts...))
-			defer second.Release(w.t.Context())
-			return time.Since(began)
-		}
-
-		if got := wait(); got >= 100*time.Millisecond {
-			w.t.Errorf("waited %s, want under 100ms", got)
-		}
-		if got := wait(lockkit.WithPollInterval(2 * time.Second)); got < time.Second {
-			w.t.Errorf("waited %s with a poll interval of 2s, want at least 1s", got)
-		}
-	})
 }

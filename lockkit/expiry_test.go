@@ -51,7 +51,7 @@ func TestClockExpiryTakesOverLongDeadLockImmediately(t *testing.T) {
 	} {
 		inWorld(t, func(w *world) {
 			w.crashedAgo(time.Hour)
-			locks := w.process(clockExpiry, lockkit.WithAdaptivePolling())
+			locks := w.process(clockExpiry)
 
 			if waited := elapsed(func() { acquireAndRelease(w, locks) }); waited != 0 {
 				t.Errorf("%s waited %s", call, waited)

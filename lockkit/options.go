@@ -26,6 +26,7 @@ type acquireOptions struct {
 	keepTrying       bool
 	giveUpWhenAlive  bool
 	giveUpOnSchedule bool
+	atRenewals       bool // set by PollAtRenewals
 	onHeld           func(context.Context, Sighting) bool
 	lookEarly        func(Sighting) time.Duration // set by LookEarly; cleared after the first call
 	onDate           func(time.Time)              // set by OnDate; cleared after the first call
@@ -71,6 +72,10 @@ func WithoutTTL() AcquireOption { return func(o *acquireOptions) { o.noTTL = tru
 // so ctx should have a deadline. Acquire waits up to one second between attempts. The option
 // has no effect on TryAcquire.
 func KeepTrying() AcquireOption { return func(o *acquireOptions) { o.keepTrying = true } }
+
+// PollAtRenewals is a hook for the job runner. It makes Acquire poll only after each expected
+// renewal, as an election does. [WithAdaptivePolling] and [WithPollInterval] override it.
+func PollAtRenewals() AcquireOption { return func(o *acquireOptions) { o.atRenewals = true } }
 
 // CountRequests is a hook for the job runner. It increments n for every DynamoDB request of the
 // acquire and its lease, including retries. Transactions sent by [Lease.Write] are not counted.

@@ -183,7 +183,7 @@ func (p *polling) advance(now, d time.Duration) time.Duration {
 	return p.planned
 }
 
-// insertPoll returns the time of the next poll for WithAdaptivePolling. Unlike advance, it keeps
+// insertPoll returns the time of the next adaptive poll. Unlike advance, it keeps
 // the planned poll, whose timing determines how soon the takeover countdown starts.
 func (p *polling) insertPoll(now, waited time.Duration) time.Duration {
 	average := p.averagePause(waited)

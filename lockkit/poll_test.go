@@ -10,8 +10,19 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
+// contend acquires and releases the lock.
+type contend func(*world, *lockkit.LockTable)
+
+func callAcquire(w *world, locks *lockkit.LockTable) { w.release(w.acquire(locks)) }
+
+func callRunAsLeader(w *world, locks *lockkit.LockTable) {
+	if err := locks.RunAsLeader(w.t.Context(), name, lease, func(context.Context) error { return nil }); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
 // waitForRelease returns the wait and the reads of a process whose lock is held for the given time.
-func waitForRelease(t *testing.T, hold time.Duration, opts ...lockkit.Option) (waited time.Duration, reads int) {
+func waitForRelease(t *testing.T, hold time.Duration, call contend, opts ...lockkit.Option) (waited time.Duration, reads int) {
 	t.Helper()
 	inWorld(t, func(w *world) {
 		holder := w.acquire(w.process())
@@ -22,25 +33,36 @@ func waitForRelease(t *testing.T, hold time.Duration, opts ...lockkit.Option) (w
 
 		waiter := w.process(opts...)
 		lockkit.SetRandom(waiter, func() float64 { return 0.5 })
-		waited = elapsed(func() { w.release(w.acquire(waiter)) })
+		waited = elapsed(func() { call(w, waiter) })
 		reads = w.counts().reads
 	})
 	return waited, reads
 }
 
+func TestElectionPollsAdaptivelyOnlyOnRequest(t *testing.T) {
+	if _, reads := waitForRelease(t, time.Second, callRunAsLeader); reads != 1 {
+		t.Errorf("got %d reads by default, want 1", reads)
+	}
+
+	_, want := waitForRelease(t, time.Second, callAcquire)
+	if _, reads := waitForRelease(t, time.Second, callRunAsLeader, lockkit.WithAdaptivePolling()); reads != want {
+		t.Errorf("got %d reads with the option, want the %d of Acquire", reads, want)
+	}
+}
+
 func TestAdaptivePollingWaitsInProportionToHold(t *testing.T) {
 	for _, hold := range []time.Duration{30 * time.Millisecond, time.Second, 12 * time.Second} {
-		waited, _ := waitForRelease(t, hold, lockkit.WithAdaptivePolling())
+		waited, _ := waitForRelease(t, hold, callAcquire)
 		if limit := hold + hold/4 + 20*time.Millisecond; waited > limit {
 			t.Errorf("waited %s for a hold of %s, want at most %s", waited, hold, limit)
 		}
 	}
 }
 
-func TestAdaptivePollingSlowsToDefaultSchedule(t *testing.T) {
+func TestAdaptivePollingSlowsToElectionSchedule(t *testing.T) {
 	for _, hold := range []time.Duration{185 * time.Second, 905 * time.Second} {
-		_, usual := waitForRelease(t, hold)
-		_, adaptive := waitForRelease(t, hold, lockkit.WithAdaptivePolling())
+		_, usual := waitForRelease(t, hold, callRunAsLeader)
+		_, adaptive := waitForRelease(t, hold, callAcquire)
 		if added := adaptive - usual; added > 60 {
 			t.Errorf("got %d more reads in %s, want at most 60", added, hold)
 		}
@@ -49,33 +71,33 @@ func TestAdaptivePollingSlowsToDefaultSchedule(t *testing.T) {
 
 func TestPollIntervalOverridesAdaptivePolling(t *testing.T) {
 	fixed, adaptive := lockkit.WithPollInterval(time.Second), lockkit.WithAdaptivePolling()
-	_, want := waitForRelease(t, 5*time.Second, fixed)
+	const want = 7 // every 750 ms
 
-	for order, opts := range map[string][]lockkit.Option{"first": {fixed, adaptive}, "last": {adaptive, fixed}} {
-		if _, got := waitForRelease(t, 5*time.Second, opts...); got != want {
+	for order, opts := range map[string][]lockkit.Option{"alone": {fixed}, "first": {fixed, adaptive}, "last": {adaptive, fixed}} {
+		if _, got := waitForRelease(t, 5*time.Second, callAcquire, opts...); got != want {
 			t.Errorf("interval %s: got %d reads, want %d", order, got, want)
 		}
 	}
 }
 
 func TestAdaptivePollingKeepsTakeoverTime(t *testing.T) {
-	takeover := func(renewals int, opts ...lockkit.Option) (sinceRenewal time.Duration) {
+	takeover := func(renewals int, call contend) (sinceRenewal time.Duration) {
 		inWorld(t, func(w *world) {
 			holder := w.acquire(w.process())
 			lastRenewal := time.Now().Add(time.Duration(renewals) * lease / 3)
 			time.AfterFunc(time.Until(lastRenewal)+time.Second, func() { w.crash(holder) })
 			time.Sleep(2 * time.Second)
 
-			waiter := w.process(opts...)
+			waiter := w.process()
 			lockkit.SetRandom(waiter, func() float64 { return 0.5 })
-			w.release(w.acquire(waiter))
+			call(w, waiter)
 			sinceRenewal = time.Since(lastRenewal)
 		})
 		return sinceRenewal
 	}
 
 	for renewals := range 10 {
-		usual, got := takeover(renewals), takeover(renewals, lockkit.WithAdaptivePolling())
+		usual, got := takeover(renewals, callRunAsLeader), takeover(renewals, callAcquire)
 		if got < lease || got > usual {
 			t.Errorf("after %d renewals: took over after %s, want between %s and %s", renewals, got, lease, usual)
 		}
@@ -96,7 +118,7 @@ func TestAdaptivePollingContinuesAfterThrottledPolls(t *testing.T) {
 		})
 		ctx, cancel := context.WithTimeout(w.t.Context(), 3*time.Second)
 		defer cancel()
-		l, err := w.process(lockkit.WithAdaptivePolling()).Acquire(ctx, name, lease, countSightings)
+		l, err := w.process().Acquire(ctx, name, lease, countSightings)
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -124,7 +146,7 @@ func TestAdaptivePollingReportsFailedReads(t *testing.T) {
 			defer cancel()
 
 			began := time.Now()
-			_, err := w.process(lockkit.WithAdaptivePolling()).Acquire(ctx, name, lease)
+			_, err := w.process().Acquire(ctx, name, lease)
 			if !awserr.HasCode(err, c.code) {
 				t.Errorf("%+v: got %v", c, err)
 			}

@@ -67,7 +67,7 @@ type config struct {
 	retention     time.Duration
 	takeoverDelay time.Duration
 	margin        float64
-	interval      time.Duration // poll interval; 0 polls after each expected renewal
+	interval      time.Duration // poll interval; 0 for the default schedule
 	adaptive      bool          // set by WithAdaptivePolling
 	skew          time.Duration // set by WithMaxClockSkew
 	hasMaxSkew    bool          // whether WithMaxClockSkew was used
@@ -126,21 +126,16 @@ func WithSafetyMargin(fraction float64) Option {
 	return func(c *config) { c.margin = fraction }
 }
 
-// WithPollInterval makes Acquire poll a held lock at random intervals between d/2 and d. By
-// default, Acquire polls just after each expected renewal. The interval never delays a
-// takeover that is due.
+// WithPollInterval makes waiters poll a held lock at random intervals between d/2 and d, instead of
+// as the package overview describes. Use it for a table with little provisioned capacity. The
+// interval never delays a takeover that is due.
 func WithPollInterval(d time.Duration) Option {
 	return func(c *config) { c.interval = d }
 }
 
-// WithAdaptivePolling makes Acquire notice a release soon, which suits locks that are held
-// briefly. Acquire polls about every 20 ms at first, and then after about an eighth of the time
-// that it has waited, until it has slowed to the default schedule. It slows down less while the
-// lock keeps changing hands. A takeover still requires a whole lease without a renewal.
-//
-// A wait of one second costs about 20 reads, and a long wait for one holder about 50 more than the
-// default, so use a table with on-demand capacity. A transient failure of an extra poll
-// does not end the wait.
+// WithAdaptivePolling makes elections and job runs poll as [LockTable.Acquire] does, so that they
+// notice a release early in their wait. A skipped run then sends about 50 requests instead of 2.
+// See "Polling" in the package overview.
 //
 // A nonzero [WithPollInterval] overrides this option, in either order.
 func WithAdaptivePolling() Option {
@@ -228,7 +223,7 @@ func (c *config) check(client Client, table string) error {
 	errs.expect(c.margin >= 0 && c.margin < 0.5, "invalid safety margin %v: must be at least 0 and less than 0.5", c.margin)
 	errs.expect(c.skew >= 0, "invalid maximum clock skew %s: must not be negative", c.skew)
 	errs.expect(c.expirySkew >= 0, "invalid WithClockExpiry skew %s: must not be negative", c.expirySkew)
-	errs.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 to poll after each renewal", c.interval)
+	errs.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 for the default schedule", c.interval)
 	return errors.Join(append(errs, checkLabel(c.label))...)
 }
 

@@ -51,7 +51,6 @@ func start() error {
 // If you send lease.Token() to a data store, pass lockkit.WithoutTTL() to Acquire: the lock's item stores the last token.
 func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
 	return lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
-		lockkit.WithAdaptivePolling(),               // notices a release quickly
 		lockkit.WithTTL("expires", 30*24*time.Hour), // lets DynamoDB delete unused locks
 		lockkit.WithClockExpiry(5*time.Second),      // takes over a long-dead lock without waiting
 	)

@@ -76,7 +76,7 @@ func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 // caller returns a new process's caller.
 func (b *bank) caller(handler http.Handler) Caller {
 	b.t.Helper()
-	locks, err := lockkit.New(b.locks.Client(), "locks", lockkit.WithAdaptivePolling(), lockkit.WithTTL("expires", 24*time.Hour))
+	locks, err := lockkit.New(b.locks.Client(), "locks", lockkit.WithTTL("expires", 24*time.Hour))
 	must(b.t, err)
 	return Caller{Locks: locks, HTTP: &http.Client{Transport: inProcess{handler}}, URL: "http://127.0.0.1", Key: testKey}
 }

@@ -63,7 +63,7 @@ func missingTable(getenv func(string) string) error {
 	isJob := getenv("SOLOTICK_SPEC") != "" || getenv("AWS_LAMBDA_EXEC_WRAPPER") == "/opt/solotick"
 	if isJob {
 		return errors.New(Table + " is not set, and setting it would move this job's own lock, so completed ticks could run again and alerts would stop: " +
-			"put the table's name in a variable of your own, and call lockkit.New with WithAdaptivePolling and WithTTL")
+			"put the table's name in a variable of your own, and call lockkit.New with WithTTL")
 	}
 	return errors.New(Table + " is not set: must be the name or ARN of the lock table; in the CDK, pass LockTable.Environment to the function")
 }

@@ -84,7 +84,6 @@ func TestMissingTableAdviceKeepsJobLock(t *testing.T) {
 				Table + " is not set":   true,
 				"LockTable.Environment": !test.isJob,
 				"lockkit.New":           test.isJob,
-				"WithAdaptivePolling":   test.isJob,
 				"WithTTL":               test.isJob,
 			} {
 				if got := strings.Contains(err.Error(), advice); got != want {

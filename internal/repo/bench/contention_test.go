@@ -164,7 +164,7 @@ func (w *world) giveUp(i, runs int, lease time.Duration, noHints bool, option lo
 	time.Sleep(2*lease + w.spread(i, runs, lease))
 	p := &process{ahead: w.skew(), noHints: noHints}
 	start := time.Now()
-	_, err := w.locks(p).Acquire(w.t.Context(), name, lease, option)
+	_, err := w.locks(p).Acquire(w.t.Context(), name, lease, option, atRenewals)
 	d := time.Since(start)
 	if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive {
 		w.t.Fatalf("got %v, want a live holder", err)

@@ -15,8 +15,10 @@
 //   - A tick takes 2 requests without FinishWithin. A duplicate or a paused job takes 1.
 //   - A waiting process takes over at most 1.08 times the lease duration after the last heartbeat,
 //     or 1.15 times if the machines' clocks disagree.
-//   - WithAdaptivePolling adds at most 20% to a follower's reads in an hour, and keeps the takeover
-//     times. With 30 ms of work each, the last of 100 simultaneous callers waits at most 4.9 seconds.
+//   - With lockkit.New, no options and 30 ms of work each, the second of two callers waits under 100 ms,
+//     and the last of 100 simultaneous callers at most 4.9 seconds.
+//   - Acquire's adaptive polling adds at most 20% to a waiter's reads in an hour, and keeps the
+//     takeover times.
 //   - A skipped run waits for a median of 20% of the lease duration, with 2 requests.
 //   - One process keeps 10,000 leases, with at most half the lease duration between heartbeats.
 //   - 100,000 locks with dead holders are taken over within 1.2 times the lease duration.

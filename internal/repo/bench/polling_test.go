@@ -17,27 +17,29 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// TestShortWaits measures the wait for a lock that each caller holds for 30 ms.
+// atRenewals selects the polling schedule of elections and job runs.
+var atRenewals = lockkit.PollAtRenewals()
+
+// TestShortWaits measures the wait for a lock that each caller holds for 30 ms, without any option.
 func TestShortWaits(t *testing.T) {
-	adaptive := lockkit.WithAdaptivePolling()
 	for _, lease := range transactionLeases {
 		var second time.Duration
 		for i := range scaled[uint64](100, 3) {
-			second = max(second, callerWaits(t, *seed+i, lease, 2, 0, adaptive)[1])
+			second = max(second, callerWaits(t, *seed+i, lease, 2, 0)[1])
 		}
 		report(t, row{
-			goalPolling, fmt.Sprintf("second of two callers, %s, WithAdaptivePolling", lease), "max < 100ms",
-			fmt.Sprintf("max %s (default: %s)", second, callerWaits(t, *seed, lease, 2, 0)[1]), check(second < 100*time.Millisecond),
+			goalPolling, fmt.Sprintf("second of two callers, %s", lease), "max < 100ms",
+			fmt.Sprintf("max %s (at renewals: %s)", second, callerWaits(t, *seed, lease, 2, 0, atRenewals)[1]), check(second < 100*time.Millisecond),
 		})
 
 		callers := scaled(3000, 10)
-		p99 := func(opts ...lockkit.Option) time.Duration {
+		p99 := func(opts ...lockkit.AcquireOption) time.Duration {
 			return callerWaits(t, *seed, lease, callers, 100*time.Millisecond, opts...)[callers*99/100]
 		}
-		got := p99(adaptive)
+		got := p99()
 		report(t, row{
-			goalPolling, fmt.Sprintf("ten callers a second, %s, WithAdaptivePolling", lease), "p99 < 400ms",
-			fmt.Sprintf("p99 %s (default: %s)", got, p99()), check(got < 400*time.Millisecond),
+			goalPolling, fmt.Sprintf("ten callers a second, %s", lease), "p99 < 400ms",
+			fmt.Sprintf("p99 %s (at renewals: %s)", got, p99(atRenewals)), check(got < 400*time.Millisecond),
 		})
 	}
 }
@@ -57,7 +59,7 @@ func TestBusyLock(t *testing.T) {
 		var longest []time.Duration
 		var requests []int
 		for i := range scaled[uint64](9, 1) {
-			waits, sent := runCallers(t, *seed+i, 10*time.Second, callers, load.gap, lockkit.WithAdaptivePolling())
+			waits, sent := runCallers(t, *seed+i, 10*time.Second, callers, load.gap)
 			longest = append(longest, slices.Max(waits))
 			requests = append(requests, sent)
 		}
@@ -67,21 +69,21 @@ func TestBusyLock(t *testing.T) {
 		wait := longest[len(longest)/2]
 		perCaller := float64(requests[len(requests)/2]) / float64(callers)
 		report(t, row{
-			goalPolling, load.what + ", WithAdaptivePolling", fmt.Sprintf("median ≤ %s, with ≤ %d requests per caller", load.limit, maxRequests),
+			goalPolling, load.what, fmt.Sprintf("median ≤ %s, with ≤ %d requests per caller", load.limit, maxRequests),
 			fmt.Sprintf("%s, with %.1f requests", wait, perCaller), check(wait <= load.limit && perCaller <= maxRequests),
 		})
 	}
 }
 
 // callerWaits returns the sorted waits of callers that arrive at random, with the given average gap.
-func callerWaits(t *testing.T, seed uint64, lease time.Duration, callers int, gap time.Duration, opts ...lockkit.Option) []time.Duration {
+func callerWaits(t *testing.T, seed uint64, lease time.Duration, callers int, gap time.Duration, opts ...lockkit.AcquireOption) []time.Duration {
 	t.Helper()
 	waits, _ := runCallers(t, seed, lease, callers, gap, opts...)
 	return waits
 }
 
 // runCallers is like callerWaits, but also counts the requests of all callers.
-func runCallers(t *testing.T, seed uint64, lease time.Duration, callers int, gap time.Duration, opts ...lockkit.Option) (waits []time.Duration, requests int) {
+func runCallers(t *testing.T, seed uint64, lease time.Duration, callers int, gap time.Duration, opts ...lockkit.AcquireOption) (waits []time.Duration, requests int) {
 	t.Helper()
 	waits = make([]time.Duration, callers)
 	synctest.Test(t, func(t *testing.T) {
@@ -92,10 +94,10 @@ func runCallers(t *testing.T, seed uint64, lease time.Duration, callers int, gap
 		var running sync.WaitGroup
 		for i := range waits {
 			time.Sleep(time.Duration(arrivals.ExpFloat64() * float64(gap)))
-			locks := m.Process(opts...)
+			locks := m.Process()
 			running.Go(func() {
 				began := time.Now()
-				l, err := locks.Acquire(t.Context(), lockName, lease)
+				l, err := locks.Acquire(t.Context(), lockName, lease, opts...)
 				if err != nil {
 					t.Error(err)
 					return
@@ -118,46 +120,46 @@ func runCallers(t *testing.T, seed uint64, lease time.Duration, callers int, gap
 
 // TestShortWaitReads counts the reads of a process whose lock is released after one second.
 func TestShortWaitReads(t *testing.T) {
-	reads := func(opts ...lockkit.Option) int {
+	reads := func(opts ...lockkit.AcquireOption) int {
 		waiter := &process{}
 		withLatency(t, conflicts.RoundTrip/2, conflicts.RoundTrip*3/2, func(w *world) {
 			holder := w.acquire(w.locks(&process{}), lockName, 30*time.Second)
 			time.AfterFunc(time.Second, func() { w.release(holder) })
-			w.release(w.acquire(w.locks(waiter, opts...), lockName, 30*time.Second))
+			w.release(w.acquire(w.locks(waiter), lockName, 30*time.Second, opts...))
 		})
 		return waiter.since(time.Time{}).reads
 	}
 
-	result := fmt.Sprintf("%d (default: %d)", reads(lockkit.WithAdaptivePolling()), reads())
-	report(t, row{goalPolling, "reads for a hold of one second, WithAdaptivePolling", "", result, control})
+	result := fmt.Sprintf("%d (at renewals: %d)", reads(), reads(atRenewals))
+	report(t, row{goalPolling, "reads for a hold of one second", "", result, control})
 }
 
 // TestFollowerReads counts the reads of a process that waits for an hour.
 func TestFollowerReads(t *testing.T) {
 	for _, lease := range transactionLeases {
-		reads := func(opts ...lockkit.Option) int {
+		reads := func(opts ...lockkit.AcquireOption) int {
 			follower := &process{}
 			withLatency(t, conflicts.RoundTrip/2, conflicts.RoundTrip*3/2, func(w *world) {
 				defer w.release(w.acquire(w.locks(&process{}), lockName, lease))
 				ctx, cancel := context.WithTimeout(w.t.Context(), scaled(time.Hour, time.Minute))
 				defer cancel()
 
-				if _, err := w.locks(follower, opts...).Acquire(ctx, lockName, lease); !errors.Is(err, context.DeadlineExceeded) {
+				if _, err := w.locks(follower).Acquire(ctx, lockName, lease, opts...); !errors.Is(err, context.DeadlineExceeded) {
 					w.t.Errorf("got %v, want a deadline error", err)
 				}
 			})
 			return follower.since(time.Time{}).reads
 		}
 
-		usual, adaptive := reads(), reads(lockkit.WithAdaptivePolling())
+		usual, adaptive := reads(atRenewals), reads()
 		report(t, row{
-			goalPolling, fmt.Sprintf("a follower's reads in an hour, %s, WithAdaptivePolling", lease), "≤ 1.20 x default",
-			fmt.Sprintf("%d (default: %d)", adaptive, usual), check(adaptive <= usual*6/5),
+			goalPolling, fmt.Sprintf("a waiter's reads in an hour, %s", lease), "≤ 1.20 x at renewals",
+			fmt.Sprintf("%d (at renewals: %d)", adaptive, usual), check(adaptive <= usual*6/5),
 		})
 	}
 }
 
-// TestAdaptiveTakeover compares takeovers with and without WithAdaptivePolling. The comparison
+// TestAdaptiveTakeover compares takeovers with and without adaptive polling. The comparison
 // allows 1% of the lease for the jitter of the polls.
 func TestAdaptiveTakeover(t *testing.T) {
 	for _, config := range waiters() {
@@ -165,13 +167,13 @@ func TestAdaptiveTakeover(t *testing.T) {
 			continue
 		}
 		for _, lease := range transactionLeases {
-			usual := summary(earlyTakeovers(t, config, lease))
-			after := earlyTakeovers(t, config, lease, lockkit.WithAdaptivePolling())
+			usual := summary(earlyTakeovers(t, config, lease, atRenewals))
+			after := earlyTakeovers(t, config, lease)
 
 			earliest, got := slices.Min(after), summary(after)
 			report(t, row{
-				goalTakeover, fmt.Sprintf("WithAdaptivePolling, %s, %s", lease, config.what), "min ≥ 1, and no later than the default",
-				fmt.Sprintf("min %.3f, %s (default: %s)", earliest, got, usual),
+				goalTakeover, fmt.Sprintf("adaptive polling, %s, %s", lease, config.what), "min ≥ 1, and no later than at renewals",
+				fmt.Sprintf("min %.3f, %s (at renewals: %s)", earliest, got, usual),
 				check(earliest >= 1 && got.within(stats{usual.median + 0.01, usual.max + 0.01})),
 			})
 		}
@@ -180,7 +182,7 @@ func TestAdaptiveTakeover(t *testing.T) {
 
 // earlyTakeovers returns the times from the last renewal to the takeover, in lease durations. Each
 // holder dies within four leases of the waiter's arrival, while adaptive polling still adds polls.
-func earlyTakeovers(t *testing.T, config waiter, lease time.Duration, opts ...lockkit.Option) []float64 {
+func earlyTakeovers(t *testing.T, config waiter, lease time.Duration, opts ...lockkit.AcquireOption) []float64 {
 	t.Helper()
 	after := make([]float64, scaled(100, 3))
 	typicalLatency(t, func(w *world) {
@@ -190,7 +192,7 @@ func earlyTakeovers(t *testing.T, config waiter, lease time.Duration, opts ...lo
 			time.Sleep(w.between(0, lease))
 			time.AfterFunc(lease/3+w.spread(i, len(after), lease*11/3), func() { holder.dead.Store(true) })
 
-			l := w.acquire(w.locks(&process{ahead: config.ahead(w), noHints: config.noHints}, opts...), lockName, lease)
+			l := w.acquire(w.locks(&process{ahead: config.ahead(w), noHints: config.noHints}), lockName, lease, opts...)
 			after[i] = ratio(time.Since(holder.lastWrite()), lease)
 			w.release(l)
 		}

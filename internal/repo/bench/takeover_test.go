@@ -60,7 +60,8 @@ type takeoverStats struct {
 }
 
 // TestTakeoverByAWaiter kills a holder at a random time while a contender is waiting. It
-// measures from when the last renewal was sent until Acquire returns.
+// measures from when the last renewal was sent until Acquire returns, on the polling schedule of
+// elections and job runs. TestAdaptiveTakeover covers the default schedule.
 func TestTakeoverByAWaiter(t *testing.T) {
 	for _, config := range waiters() {
 		for _, lease := range leases {
@@ -94,7 +95,7 @@ func (w *world) takeovers(config waiter, lease time.Duration, runs int) takeover
 		if config.options != nil {
 			opts = config.options(lease)
 		}
-		l := w.acquire(w.locks(waiter, opts...), name, lease)
+		l := w.acquire(w.locks(waiter, opts...), name, lease, atRenewals)
 		got.after = append(got.after, ratio(time.Since(holder.lastWrite()), lease))
 		got.reads = max(got.reads, waiter.maxReadsPerLease(lease))
 		got.rejected = max(got.rejected, waiter.since(time.Time{}).rejected)
@@ -142,7 +143,7 @@ func (w *world) newcomer(name string, lease time.Duration, bounded bool) (time.D
 		opts = append(opts, lockkit.WithMaxClockSkew(time.Second))
 	}
 	start := time.Now()
-	l := w.acquire(w.locks(p, opts...), name, lease)
+	l := w.acquire(w.locks(p, opts...), name, lease, atRenewals)
 	d := time.Since(start)
 	n := p.since(time.Time{}).all()
 	w.release(l)

@@ -30,7 +30,6 @@ func TestCreditCopyMatchesExample(t *testing.T) {
 
 func customerLocks(db *dynamodb.Client) (*lockkit.LockTable, error) {
 	return lockkit.New(db, os.Getenv("CUSTOMER_LOCK_TABLE"),
-		lockkit.WithAdaptivePolling(),               // notices a release quickly
 		lockkit.WithTTL("expires", 30*24*time.Hour), // lets DynamoDB delete unused locks
 		lockkit.WithClockExpiry(5*time.Second),      // takes over a long-dead lock without waiting
 	)

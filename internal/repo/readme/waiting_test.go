@@ -35,7 +35,7 @@ const (
 func (c lockCall) run(ctx context.Context, client lockkit.Client, tick time.Time, work func()) error {
 	const name, duration = "digest", 10 * time.Second
 
-	opts := []lockkit.Option{lockkit.WithAdaptivePolling()}
+	var opts []lockkit.Option
 	if c != callTryWithoutExpiry {
 		opts = append(opts, lockkit.WithClockExpiry(5*time.Second))
 	}

@@ -108,7 +108,7 @@ func Completed(item lockkit.Item, tick time.Time) bool {
 // alive. A takeover takes as long as the holder's lease.
 func (s Store) Vacate(ctx context.Context, name string) (token int64, err error) {
 	lease, err := s.Locks.Acquire(ctx, name, job.DefaultLease,
-		lockkit.GiveUpWhenAlive(), lockkit.GiveUpOnSchedule(), lockkit.WithoutTTL(), lockkit.CountRequests(s.Requests))
+		lockkit.GiveUpWhenAlive(), lockkit.GiveUpOnSchedule(), lockkit.PollAtRenewals(), lockkit.WithoutTTL(), lockkit.CountRequests(s.Requests))
 	if err != nil {
 		return 0, err
 	}
