@@ -2,7 +2,6 @@ package lockkit
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 
 	"github.com/solotick/solotick/internal/base/lockenv"
@@ -34,7 +33,6 @@ func NewFromEnv(client Client, opts ...Option) (*LockTable, error) {
 		WithKeys(env.PartitionKey, env.SortKey),
 		WithTTL(env.TTLAttribute, 0),
 		WithHolderLabel(env.Holder),
-		WithLogger(slog.Default()),
 	}
 	return New(client, env.Table, append(defaults, opts...)...)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
 	"os/signal"
@@ -223,7 +222,7 @@ func ExampleLockTable_RunAsLeader() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	// Without a logger, the election retries transient errors silently.
-	locks, err := lockkit.New(exampleTable(ctx), "shop", lockkit.WithHolderLabel("sweeper-7d4f"), lockkit.WithLogger(slog.Default()))
+	locks, err := lockkit.New(exampleTable(ctx), "shop", lockkit.WithHolderLabel("sweeper-7d4f"))
 	if err != nil {
 		panic(err)
 	}

@@ -5,8 +5,9 @@ import (
 	"log/slog"
 )
 
-// WithLogger logs background events. Each entry has the attributes lock, table, event and
-// event_id. Item data is never logged. By default, logging is off.
+// WithLogger sets the logger for background events. The default is [slog.Default], and nil turns
+// logging off. Each entry has the attributes lock, table, event and event_id. Item data is never
+// logged.
 //
 //	40 lease_lost              warning      a lease was lost, with the reason
 //	41 lock_taken_over         information  the previous holder stopped renewing

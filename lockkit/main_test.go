@@ -1,6 +1,7 @@
 package lockkit_test
 
 import (
+	"log/slog"
 	"testing"
 
 	"github.com/solotick/solotick/internal/repo/awsenv"
@@ -8,5 +9,6 @@ import (
 
 func TestMain(m *testing.M) {
 	awsenv.ClearLocal()
+	slog.SetDefault(slog.New(slog.DiscardHandler)) // most tests lose leases on purpose
 	m.Run()
 }

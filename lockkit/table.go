@@ -188,6 +188,7 @@ func New(client Client, table string, opts ...Option) (*LockTable, error) {
 	c.partitionKey = "pk"
 	c.sortKey = "sk"
 	c.margin = 0.1
+	c.logger = slog.Default()
 	for _, o := range opts {
 		o(c)
 	}

@@ -61,6 +61,7 @@ func (s settings) load(lookup func(string) (string, bool), client *dynamodb.Clie
 		lockkit.WithKeys(env.PartitionKey, env.SortKey),
 		lockkit.WithTTL(env.TTLAttribute, 0),
 		lockkit.WithHolderLabel(env.Holder),
+		lockkit.WithLogger(nil), // a run's own log line reports a takeover or a lost lease
 	}
 	app.Locks, err = lockkit.New(client, env.Table, append(options, locks...)...)
 	if err != nil {

@@ -63,7 +63,7 @@ func (p *Playground) lockTableOf(j *deployedJob) (*lockkit.LockTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	return lockkit.New(p.Client, env.Table, lockkit.WithKeys(env.PartitionKey, env.SortKey), lockkit.WithTTL(env.TTLAttribute, 0))
+	return lockkit.New(p.Client, env.Table, lockkit.WithKeys(env.PartitionKey, env.SortKey), lockkit.WithTTL(env.TTLAttribute, 0), lockkit.WithLogger(nil))
 }
 
 // chain runs all the invocations that one tick needs.

@@ -31,7 +31,7 @@ const (
 	ttlAttribute = "expires"
 )
 
-var lockOptions = []lockkit.Option{lockkit.WithKeys(partitionKey, sortKey), lockkit.WithTTL(ttlAttribute, 0)}
+var lockOptions = []lockkit.Option{lockkit.WithKeys(partitionKey, sortKey), lockkit.WithTTL(ttlAttribute, 0), lockkit.WithLogger(nil)}
 
 // tables lists the tables that the functions use.
 type tables struct {

@@ -111,7 +111,7 @@ func Prepare(ctx context.Context, config Config) (*Canary, error) {
 		return nil, err
 	}
 
-	c.locks, err = lockkit.New(c.db, installation.Name, lockkit.WithHolderLabel("solotick check --canary"), lockkit.WithTTL(ttlAttribute, 24*time.Hour))
+	c.locks, err = lockkit.New(c.db, installation.Name, lockkit.WithHolderLabel("solotick check --canary"), lockkit.WithTTL(ttlAttribute, 24*time.Hour), lockkit.WithLogger(nil))
 	if err != nil {
 		return nil, err
 	}

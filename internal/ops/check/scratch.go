@@ -58,7 +58,7 @@ func (s *Stack) lockScratch(ctx context.Context) {
 // openTable opens the lock table with the TTL for scratch items.
 func (s *Stack) openTable(client lockkit.Client) (*lockkit.LockTable, error) {
 	m := s.Manifest.Table
-	options := []lockkit.Option{lockkit.WithKeys(m.PartitionKey, m.SortKey), lockkit.WithHolderLabel("solotick check")}
+	options := []lockkit.Option{lockkit.WithKeys(m.PartitionKey, m.SortKey), lockkit.WithHolderLabel("solotick check"), lockkit.WithLogger(nil)}
 	if m.TTLAttribute != "" {
 		options = append(options, lockkit.WithTTL(m.TTLAttribute, scratchTTL))
 	}

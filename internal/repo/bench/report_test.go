@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -113,6 +114,7 @@ var seed = flag.Uint64("seed", 1, "seed for arrival times, crashes and latencies
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	slog.SetDefault(slog.New(slog.DiscardHandler)) // every takeover would log a line
 	code := m.Run()
 	fmt.Printf("seed %d\n", *seed)
 	if !testing.Short() {

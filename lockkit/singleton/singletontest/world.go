@@ -141,8 +141,8 @@ func newWorld(t *testing.T, s settings) *World {
 
 func (w *World) lockTable(client lockkit.Client, label string) *lockkit.LockTable {
 	w.T.Helper()
-	opts := append([]lockkit.Option{lockkit.WithKeys(w.settings.partitionKey, w.settings.sortKey), lockkit.WithHolderLabel(label)}, w.settings.locks...)
-	locks, err := lockkit.New(client, w.settings.name, opts...)
+	defaults := []lockkit.Option{lockkit.WithKeys(w.settings.partitionKey, w.settings.sortKey), lockkit.WithHolderLabel(label), lockkit.WithLogger(nil)}
+	locks, err := lockkit.New(client, w.settings.name, append(defaults, w.settings.locks...)...)
 	if err != nil {
 		w.T.Fatal(err)
 	}
