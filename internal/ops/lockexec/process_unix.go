@@ -32,12 +32,23 @@ type process struct {
 	environSize            int // -1 during execve
 
 	exited        bool // a zombie, which may never be reaped
-	busy          bool // running, or waiting for a CPU or a disk
-	starting      bool // just forked, so its redirections may be incomplete
 	ignoresSIGINT bool
 }
 
 func (p process) String() string { return fmt.Sprintf("%s (PID %d)", show.Quote(p.name), p.pid) }
+
+// leftovers implements [tree.leftovers] for the live processes of a tree.
+func leftovers(all []process, kill func(process)) (names []string) {
+	for _, p := range all {
+		isParent := func(other process) bool { return other.pid == p.parent }
+		if p.name == "sleep" && !slices.ContainsFunc(all, isParent) {
+			kill(p)
+		} else {
+			names = append(names, p.String())
+		}
+	}
+	return names
+}
 
 func procPath(pid int, file string) string { return fmt.Sprintf("/proc/%d/%s", pid, file) }
 
@@ -55,12 +66,10 @@ func readProcess(pid int) (p process, ok bool) {
 
 func parseStat(stat string) (p process, ok bool) {
 	const ( // field numbers in proc_pid_stat(5)
-		state, parent, group, session, flags = 3, 4, 5, 6, 9
-		userTime, systemTime, threads        = 14, 15, 20
-		started, codeStart, ignored          = 22, 26, 33
-		environStart, environEnd             = 50, 51
+		state, parent, group, session, threads = 3, 4, 5, 6, 20
+		started, codeStart, ignored            = 22, 26, 33
+		environStart, environEnd               = 50, 51
 	)
-	const forkedWithoutExec = 0x40
 
 	pid, rest, _ := strings.Cut(stat, " (")
 	end := strings.LastIndexByte(rest, ')') // the name may contain any character
@@ -81,11 +90,8 @@ func parseStat(stat string) (p process, ok bool) {
 		parent: number(parent), group: number(group), session: number(session),
 		environSize:   number(environEnd) - number(environStart),
 		exited:        strings.ContainsAny(fields[state-1], "ZX") && number(threads) <= 1,
-		busy:          strings.ContainsAny(fields[state-1], "RD"),
 		ignoresSIGINT: number(ignored)&(1<<(syscall.SIGINT-1)) != 0,
 	}
-	clockTicks := number(userTime) + number(systemTime)
-	p.starting = p.busy && number(flags)&forkedWithoutExec != 0 && clockTicks <= 1
 	if number(codeStart) == 0 {
 		p.environSize = -1
 	}
@@ -169,18 +175,3 @@ func (p process) isExec() bool {
 	isSolotick := os.SameFile(self, binary) || filepath.Base(args[0]) == "solotick"
 	return isSolotick && slices.Contains(args, "exec")
 }
-
-// ownInputs returns the inputs that a descendant can inherit from solotick: its standard input, and the pipes that
-// it has open, including the user's pipeline.
-func ownInputs() (inputs []os.FileInfo) {
-	paths, _ := filepath.Glob("/proc/self/fd/*") // the pattern is a constant
-	for _, path := range paths {
-		isStdin := filepath.Base(path) == "0"
-		if file, err := os.Stat(path); err == nil && (isStdin || isPipe(file)) {
-			inputs = append(inputs, file)
-		}
-	}
-	return inputs
-}
-
-func isPipe(file os.FileInfo) bool { return file.Mode()&os.ModeNamedPipe != 0 }

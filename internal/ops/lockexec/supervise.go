@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 
@@ -16,12 +17,11 @@ import (
 const (
 	pollInterval  = 10 * time.Millisecond // between searches while waiting for descendants
 	trackInterval = time.Second           // between searches while the command runs
-	failureGrace  = time.Second           // for the filters of a failed command
-	startTimeout  = time.Second           // for a forked shell to set up its standard input
+	failureGrace  = time.Second           // for a failed command's descendants, which may be writing partial data
 	killTimeout   = 2 * time.Second       // for a process to exit after SIGKILL
 
-	// A signal to a whole group can end the command before solotick has handled its own copy.
-	// These are the waits for that copy, if the exit status does or does not name a signal.
+	// A signal to a whole group can end a process before solotick has handled its own copy. These
+	// are the waits for that copy, if the command's status names a signal, and after descendants exit.
 	likelySignalDelay   = 500 * time.Millisecond
 	possibleSignalDelay = 50 * time.Millisecond
 
@@ -32,7 +32,6 @@ const (
 type exit struct {
 	status int // -1 if the command did not start
 	err    error
-	final  bool // a later stop request does not change the outcome
 }
 
 // supervisor decides when the processes of a started command are signaled.
@@ -55,23 +54,27 @@ func (c Command) supervise(ctx context.Context, cmd *exec.Cmd, lease *lockkit.Le
 	}()
 
 	s.waitForCommand(ctx)
-	if ctx.Err() != nil {
-		s.stop()
-		result := s.kill()
-		result.err = cmp.Or(result.err, ctx.Err())
-		return result
-	}
-	if !c.NewProcessGroup {
-		return s.exit
+	var leftovers []string
+	if s.stopCause(ctx) == nil {
+		leftovers = s.waitForDescendants(ctx)
 	}
 
-	unfinished := s.waitForFilters()
-	result := s.kill()
-	for _, name := range unfinished {
-		fmt.Fprintf(c.Err, "solotick exec: the filter %s was cut off, so its output may be incomplete; make the script wait for it\n", name)
+	if cause := s.stopCause(ctx); cause != nil {
+		s.stop()
+		result := s.kill()
+		result.err = cmp.Or(result.err, cause)
+		return result
 	}
-	result.final = true
-	return result
+
+	if c.NewProcessGroup { // in a terminal, a leftover may be a viewer that the script has opened for its user
+		s.kill()
+	}
+	return s.reportLeftovers(leftovers)
+}
+
+// stopCause returns an error if the run is stopped or its lease has ended.
+func (s *supervisor) stopCause(ctx context.Context) error {
+	return cmp.Or(ctx.Err(), s.lease.Err())
 }
 
 // waitForCommand waits until the command exits or ctx is canceled.
@@ -94,11 +97,9 @@ func (s *supervisor) waitForCommand(ctx context.Context) {
 
 // signalDelay returns how long to wait for a signal that may have caused the command's exit.
 func (s *supervisor) signalDelay() time.Duration {
-	switch signal := syscall.Signal(s.exit.status - signalStatus); {
-	case signal == syscall.SIGINT, signal == syscall.SIGTERM, signal == syscall.SIGHUP:
+	switch syscall.Signal(s.exit.status - signalStatus) {
+	case syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP:
 		return likelySignalDelay
-	case !s.NewProcessGroup && !s.tree.gone():
-		return possibleSignalDelay
 	default:
 		return 0
 	}
@@ -145,26 +146,52 @@ func (s *supervisor) commandExited() bool {
 	}
 }
 
-// waitForFilters lets the filters of an exited command finish, and names those that did not. It
-// ignores a stop request, because the tick of a successful command will not run again.
-func (s *supervisor) waitForFilters() (unfinished []string) {
-	limit := s.Grace
-	if s.exit.status != 0 {
-		limit = min(limit, failureGrace)
+// waitForDescendants lets the descendants of an exited command finish, and names those that did not.
+func (s *supervisor) waitForDescendants(ctx context.Context) (leftovers []string) {
+	if s.tree.gone() {
+		return nil
 	}
 
-	lastActive := time.Now() // like the command, a filter can fork another filter as it exits
-	s.poll(limit, func() bool {
-		var starting bool
-		unfinished, starting = s.tree.filters()
-		if len(unfinished) > 0 {
-			s.tree.killWatchdogs() // they could fire during the wait, or keep a filter's pipe open
-			lastActive = time.Now()
-			return false
-		}
-		return !starting || time.Since(lastActive) >= startTimeout
+	s.poll(s.leftoverLimit(), func() bool {
+		leftovers = s.tree.leftovers()
+		return len(leftovers) == 0 || ctx.Err() != nil
 	})
-	return unfinished
+	wait.For(ctx, possibleSignalDelay)
+	return leftovers
+}
+
+// leftoverLimit returns how long the descendants of an exited command may run.
+func (s *supervisor) leftoverLimit() time.Duration {
+	if s.exit.status != 0 {
+		return min(s.Grace, failureGrace)
+	}
+	return s.Grace
+}
+
+// reportLeftovers names the descendants that did not finish, and returns the run's exit. They fail
+// a successful command, because solotick cannot distinguish an idle helper from unfinished work.
+func (s *supervisor) reportLeftovers(names []string) exit {
+	if len(names) == 0 {
+		return s.exit
+	}
+
+	const maxNames = 5
+	list := strings.Join(names[:min(len(names), maxNames)], ", ")
+	if len(names) > maxNames {
+		list += fmt.Sprintf(" and %d more", len(names)-maxNames)
+	}
+	fate := "killed"
+	if !s.NewProcessGroup {
+		fate = "left running without the lock"
+	}
+	message := fmt.Sprintf("%s did not end within %s of the command's exit (%s)", list, s.leftoverLimit(), fate)
+
+	if s.IgnoreLeftovers || s.exit.status != 0 {
+		fmt.Fprintln(s.Err, "solotick exec:", message)
+		return s.exit
+	}
+	fmt.Fprintf(s.Err, "solotick exec: %s, so the run failed: make the script wait for its work and end its helpers, raise --grace, or pass --ignore-leftovers\n", message)
+	return exit{status: 1, err: errors.New(message)}
 }
 
 // poll waits until done reports true, the limit has passed or the lease has ended.

@@ -7,11 +7,10 @@ type tree interface {
 	track()
 	// gone reports whether all processes have exited.
 	gone() bool
-	// filters names the processes whose standard input is a pipe that the command created. If
-	// starting is true, a new process may still become a filter.
-	filters() (names []string, starting bool)
-	// killWatchdogs kills background jobs that are waiting in sleep. It may need several calls.
-	killWatchdogs()
+	// leftovers names the processes that remain after the command has exited. It omits and kills each
+	// sleep whose parent is gone, as after a canceled watchdog. No work follows that sleep, and it
+	// could keep another process's input open.
+	leftovers() (names []string)
 	// terminateUninterrupted sends SIGTERM to the processes that Ctrl-C does not reach.
 	terminateUninterrupted()
 	// terminate sends SIGTERM to the processes that have not received it yet.
@@ -20,13 +19,9 @@ type tree interface {
 	kill() (survivors []string)
 }
 
-// noSearch implements the methods of a tree that cannot inspect individual processes.
+// noSearch implements the methods of a tree that cannot follow individual processes.
 type noSearch struct{}
 
 func (noSearch) track() {}
-
-func (noSearch) filters() (names []string, starting bool) { return nil, false }
-
-func (noSearch) killWatchdogs() {}
 
 func (noSearch) terminateUninterrupted() {}

@@ -24,14 +24,12 @@ import (
 // Solotick's own group and children prove nothing, because they can include the user's pipeline.
 // For the same reason, solotick does not adopt orphans as a subreaper.
 type procTree struct {
-	root      process
-	group     int // the command's separate group; 0 if it has none, or the ID may have been reused
-	endpoint  string
-	ownInputs []os.FileInfo
+	root     process
+	group    int // the command's separate group; 0 if it has none, or the ID may have been reused
+	endpoint string
 
 	known      map[identity]bool // whether each process of the last search is a descendant
 	terminated map[identity]bool
-	readers    map[identity]bool // processes that were seen reading one of the script's pipes
 }
 
 // newTree must be called before the command is reaped.
@@ -43,10 +41,7 @@ func newTree(command *os.Process, ownGroup bool, endpoint string) tree {
 	}
 	root.session = session // the command may already have called setsid
 
-	t := &procTree{
-		root: root, endpoint: endpoint, ownInputs: ownInputs(),
-		known: map[identity]bool{}, terminated: map[identity]bool{}, readers: map[identity]bool{},
-	}
+	t := &procTree{root: root, endpoint: endpoint, known: map[identity]bool{}, terminated: map[identity]bool{}}
 	if ownGroup {
 		t.group = root.pid
 	}
@@ -145,7 +140,7 @@ func (t *procTree) signalGroup(signal syscall.Signal) {
 	}
 }
 
-// withoutNested removes the processes that a nested exec supervises, and its guard, which reads a pipe.
+// withoutNested removes the processes that a nested exec supervises, and its guard.
 func (t *procTree) withoutNested(all []process) []process {
 	execs := map[int]bool{}
 	for _, p := range all {
@@ -174,74 +169,8 @@ func (t *procTree) isOuterRunOf(p process) bool {
 	return false
 }
 
-func (t *procTree) filters() (names []string, starting bool) {
-	all := t.withoutNested(t.search())
-	for _, p := range all {
-		if p.starting && !t.readers[p.identity] {
-			starting = true
-		} else if t.isFilter(p, all) {
-			names = append(names, p.String())
-		}
-	}
-	return names, starting
-}
-
-func (t *procTree) isFilter(p process, all []process) bool {
-	if t.readers[p.identity] {
-		return true
-	}
-
-	input, err := os.Stat(procPath(p.pid, "fd/0"))
-	if slices.ContainsFunc(t.ownInputs, func(own os.FileInfo) bool { return os.SameFile(own, input) }) {
-		return false
-	}
-
-	if err != nil || input.Mode().IsRegular() {
-		// Before its last output, a filter may close its input or reread it from a file. Linux also hides a
-		// privileged process's input. Exclude an idle background job, which a shell starts with SIGINT ignored.
-		orphan := !slices.ContainsFunc(all, func(other process) bool { return other.pid == p.parent })
-		return orphan && (p.busy || !p.ignoresSIGINT)
-	}
-
-	t.readers[p.identity] = isPipe(input)
-	return t.readers[p.identity]
-}
-
-func (t *procTree) killWatchdogs() {
-	all := t.withoutNested(t.search())
-
-	candidates := map[int]process{}
-	filters := map[int]bool{}
-	for _, p := range all {
-		switch {
-		case p.starting:
-			return // it may become a filter
-		case !t.isFilter(p, all):
-			candidates[p.pid] = p
-		case p.ignoresSIGINT:
-			return // it is part of a background pipeline, whose writer may be sleeping
-		default:
-			filters[p.pid] = true
-		}
-	}
-	addOffspring(all, filters)
-
-	// Kill only the oldest ancestor, because the death of sleep would fire a live watchdog.
-	for _, p := range candidates {
-		if p.name == "sleep" && !filters[p.pid] {
-			oldestAncestor(p, candidates).signal(syscall.SIGKILL)
-		}
-	}
-}
-
-// oldestAncestor follows p's parents through a set of processes. It returns p if the set lacks its parent.
-func oldestAncestor(p process, set map[int]process) process {
-	for range len(set) {
-		if parent, ok := set[p.parent]; ok {
-			p = parent
-		}
-	}
-	return p
+func (t *procTree) leftovers() []string {
+	return leftovers(t.withoutNested(t.search()), func(p process) { p.signal(syscall.SIGKILL) })
 }
 
 func (t *procTree) kill() (survivors []string) {
