@@ -239,8 +239,8 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 		if waited < lease || waited > lease*102/100 {
 			t.Errorf("a newcomer waited %s, want one lease", waited)
 		}
-		if got := w.counts(); got != (counts{writes: 1, rejected: 1, reads: 2}) {
-			t.Errorf("a newcomer took %+v, want 4 requests", got)
+		if got := w.counts(); got.writes != 1 || got.rejected != 1 {
+			t.Errorf("a newcomer took %+v, want one rejected write and one takeover", got)
 		}
 		w.release(next)
 	})

@@ -36,7 +36,7 @@ func TestGiveUpWhenAlive(t *testing.T) {
 					w.db.ResetRequests()
 					var err error
 					waited := elapsed(func() {
-						_, err = w.process().Acquire(t.Context(), name, lease, lockkit.GiveUpWhenAlive())
+						_, err = w.process().Acquire(t.Context(), name, lease, lockkit.GiveUpWhenAlive(), lockkit.PollAtRenewals())
 					})
 					held, ok := errors.AsType[*lockkit.HeldError](err)
 					if !ok || !held.Alive || held.Holder != "pod-1" || held.Token != l.Token() || held.Lease != lease {
@@ -118,7 +118,7 @@ func TestOnHeldRunsOnEachPoll(t *testing.T) {
 		time.Sleep(time.Second)
 		w.db.ResetRequests()
 		var seen []lockkit.Sighting
-		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.OnHeld(func(ctx context.Context, s lockkit.Sighting) bool {
+		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.PollAtRenewals(), lockkit.OnHeld(func(ctx context.Context, s lockkit.Sighting) bool {
 			if ctx.Err() != nil {
 				t.Error("the callback's context is canceled")
 			}

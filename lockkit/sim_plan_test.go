@@ -70,7 +70,7 @@ type procPlan struct {
 	Margin    float64
 	Delay     int           // takeover delay, in twentieths of the plan's lease
 	Interval  int           // fixed poll interval, in the same unit; 0 for the default
-	Adaptive  bool          // uses WithAdaptivePolling
+	Adaptive  bool          // polls adaptively, also in elections
 	Expiry    bool          // uses WithClockExpiry
 	Out, Back time.Duration // network latency of requests and responses
 	Start     int

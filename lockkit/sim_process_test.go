@@ -264,6 +264,9 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	duration := max(w.plan.Lease*time.Duration(r.Lease)/4, lockkit.MinLease)
 	c := &contention{since: w.now(), extra: w.plan.units(p.cfg.Interval) + 8*(p.cfg.Out+p.cfg.Back)}
 	var opts []lockkit.AcquireOption
+	if !p.cfg.Adaptive {
+		opts = append(opts, lockkit.PollAtRenewals())
+	}
 	switch r.Method {
 	case byGiveUpWhenAlive:
 		opts = append(opts, lockkit.GiveUpWhenAlive())
