@@ -65,7 +65,7 @@ func (w *simWorld) newProcess() *simProcess {
 		HTTPClient: p, Retryer: aws.NopRetryer{}, DisableValidateResponseChecksum: true,
 	})
 	var err error
-	if p.locks, err = lockkit.New(client, table); err != nil {
+	if p.locks, err = lockkit.New(client, table, lockkit.WithLogger(nil)); err != nil {
 		panic(err)
 	}
 	w.mu.Lock()

@@ -73,7 +73,7 @@ func (w *world) process(label string, opts ...lockkit.Option) *process {
 		opts = append(opts, lockkit.WithHolderLabel(label))
 	}
 	var err error
-	if p.locks, err = lockkit.New(p, table, opts...); err != nil {
+	if p.locks, err = lockkit.New(p, table, append(opts, lockkit.WithLogger(nil))...); err != nil {
 		w.Fatal(err)
 	}
 	return p

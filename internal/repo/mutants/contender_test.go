@@ -6,7 +6,7 @@ func contenderMutants() []mutant {
 		{"observation is timed from before the read", []edit{
 			{"acquire.go", "	failure    error ", "	asked      time.Duration\n	failure    error "},
 			{"acquire_request.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
-			{"acquire_request.go", "	now := a.t.clock.Now().Mono\n", "	now := a.t.clock.Now().Mono\n	if a.asked != 0 {\n		now, a.asked = a.asked, 0\n	}\n"},
+			{"acquire_request.go", "	a.item = item\n", "	a.item = item\n	if a.asked != 0 {\n		now.Mono, a.asked = a.asked, 0\n	}\n"},
 		}},
 		one("a takeover after half a lease", "observation.go", "add(add(o.since, o.lease), ", "add(add(o.since, o.lease/2), "),
 		one("a takeover after the contender's own lease", "acquire_request.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.lease = a.lease\n"),
