@@ -285,6 +285,11 @@ func (x *export) writtenPages() map[string]string {
 
 func (x *export) handler(kind string) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
+		since, tick, err := run.Interval()
+		if err != nil {
+			return err
+		}
+
 		part := fmt.Sprint("partition ", run.Partition)
 		if run.Final {
 			part = "final"
@@ -293,7 +298,7 @@ func (x *export) handler(kind string) singleton.Work {
 			count := &types.Update{
 				TableName: new(locks), UpdateExpression: new("ADD writes :one"),
 				Key: map[string]types.AttributeValue{
-					"pk": &types.AttributeValueMemberS{Value: x.pageKey(kind, run.Since, run.Tick, part, page)},
+					"pk": &types.AttributeValueMemberS{Value: x.pageKey(kind, since, tick, part, page)},
 					"sk": &types.AttributeValueMemberS{Value: "PAGE"},
 				},
 				ExpressionAttributeValues: map[string]types.AttributeValue{":one": &types.AttributeValueMemberN{Value: "1"}},
