@@ -22,7 +22,17 @@ var upgradeSteps = []step{
 	{named: "run.Interval()", files: "docs/jobs.md", old: "run.Since", new: "start"},
 	{named: "NewRun", files: "lockkit/singleton/period/example_test.go", old: "&singleton.Run{ // in a handler, use its run\n\t\tSince: ", new: "singleton.NewRun("},
 	{named: "NewRun", files: "lockkit/singleton/period/example_test.go", old: "Tick:  time.Date(2026, time.March, 30, 4, 0, 0, 0, time.UTC),\n\t}", new: "time.Date(2026, time.March, 30, 4, 0, 0, 0, time.UTC))"},
+
+	{named: "SOLOTICK_CONTINUE_TAG", files: "variables.json", old: `"SOLOTICK_CONTINUE_TAG",`},
+	{named: "SOLOTICK_READS_ALERT_AFTER", files: "variables.json", old: `"SOLOTICK_READS_ALERT_AFTER",`},
+	{named: "with a `Bus`", files: constructExamples, old: `/awslambda"`, new: `/awslambda"; "github.com/aws/aws-cdk-go/awscdk/v2/awsevents"`},
+	{named: "with a `Bus`", files: constructExamples, old: "\treport, err :=", new: `bus := awsevents.NewEventBus(stack, jsii.String("Bus"), nil); report, err :=`},
+	{named: "with a `Bus`", files: constructExamples, old: "Locks:   locks,\n\t\tEntry", new: "Locks: locks, Bus: bus, Entry"},
+	{named: "with a `Bus`", files: constructExamples, old: "Locks: locks, Jobs: jobs", new: "Locks: locks, Bus: bus, Jobs: jobs"},
+	{named: "Per-job alarms are removed", files: constructExamples, old: "Output: 8 alarms", new: "Output: 2 alarms"},
 }
+
+const constructExamples = "infra/cdk/example_test.go"
 
 // interval inserts the call that replaces run.Since before a statement.
 func interval(file, before, onError string) step {

@@ -213,8 +213,13 @@ var readers = map[string]func(w *world) any{
 	"run": func(w *world) any {
 		var runs []any
 		result := w.run(0, job.Queue, func(_ context.Context, run *singleton.Run) error {
-			runs = append(runs, exportedFields(run))
-			return nil
+			seen, _ := exportedFields(run).(map[string]any)
+			since, _, err := run.Interval()
+			if !since.IsZero() {
+				seen["Since"] = exportedFields(since)
+			}
+			runs = append(runs, seen)
+			return err
 		})
 		result.WaitedMS, result.Requests = 0, 0 // these vary between runs
 		return map[string]any{"runs": runs, "result": result}
