@@ -70,24 +70,12 @@ func (c Config) classify(payload []byte) Event {
 		return event
 	}
 	event.Trigger = ""
-	if event.Guarantee == Unlocked && isEmpty(payload) {
-		event.Guarantee = OneAtATime
-	}
 	if event.Guarantee == OncePerTick { // only solotick's own events can name a rerun or a partition
 		if own, err := events.Decode(payload, event.Tick.Time); err == nil && (own.Force || own.Source == events.KindContinuation) {
 			event.Tick = own
 		}
 	}
 	return event
-}
-
-// isEmpty reports whether a payload is {}, which starts a named job's run without a tick.
-func isEmpty(payload []byte) bool {
-	if len(payload) > maxScheduled {
-		return false
-	}
-	fields, ok := splitObject(payload)
-	return ok && len(fields) == 0
 }
 
 func (c Config) classifyAdopted(payload []byte) Event {

@@ -28,7 +28,7 @@ func (c Config) CheckEvent(event Event, payload []byte) error {
 	switch {
 	case event.Guarantee == Unlocked:
 		return unknownEvent(payload)
-	case event.Guarantee == OneAtATime && c.Settings.FinishWithin > 0 && (!c.callsStart || !isEmpty(payload)):
+	case event.Guarantee == OneAtATime && c.Settings.FinishWithin > 0:
 		sender := c.classifyAdopted(payload).Trigger // under solotick.Start, an event names no trigger
 		isDefaultEvent := sender != "" && !strings.Contains(sender, inputPrefix)
 		if isDefaultEvent { // only a sample, as in Lambda's console, lacks the time
@@ -45,7 +45,7 @@ func unknownEvent(payload []byte) error {
 	if bytes.Contains(payload, []byte("aws.scheduler.")) {
 		return errors.New(`the event has a placeholder that Scheduler did not replace: check its spelling, and that ` + notEscaped)
 	}
-	return fmt.Errorf(`the event has no tick: remove the trigger's input, add a "tick" field with the scheduled time, or list a constant input in %s to run it without a tick; to handle other events, use solotick.Wrap with "solotick install"`, InputsVariable)
+	return fmt.Errorf(`the event has no tick: remove the trigger's input, add a "tick" field with the scheduled time, or list a constant input in %s to run it without a tick; for a manual run, use "solotick run JOB"; to handle other events, use solotick.Wrap with "solotick install"`, InputsVariable)
 }
 
 // noTick explains how to add a tick to a constant input.
