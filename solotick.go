@@ -41,8 +41,9 @@ type Run = singleton.Run
 // If SOLOTICK_SPEC is set and SOLOTICK_LOCK_TABLE is not, the job uses the installation
 // from `solotick install`. Its lock is then named after the function's ARN and alias. The observer
 // cannot read compiled settings, so SOLOTICK_SPEC must repeat them; otherwise each run fails with
-// the value to set. The job accepts the default event of a rule or schedule, any input with a
-// "tick" field, and the constant inputs in SOLOTICK_INPUTS, which run without a tick.
+// the value to set. If the two give a field other than Name different values, the job cannot start.
+// The job accepts the default event of a rule or schedule, any input with a "tick" field, and the
+// constant inputs in SOLOTICK_INPUTS, which run without a tick. It rejects other events, even {}.
 //
 // If the settings or environment variables are invalid, Start prints all the errors and exits.
 func Start(spec job.Spec, work func(ctx context.Context, run *Run) error) {

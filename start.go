@@ -75,6 +75,7 @@ func (p *program) start(compiled job.Spec, work singleton.Work, stderr io.Writer
 	}
 
 	if trigger.MarksGo(os.Getenv) {
+		invalid = errors.Join(invalid, trigger.CheckOverrides(os.Getenv(describe.Spec), compiled))
 		return fail(stderr, compiled, p.serveWithInstallation(spec, work, invalid))
 	}
 	return fail(stderr, compiled, p.serveWithOwnTable(spec, work, invalid))

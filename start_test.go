@@ -197,8 +197,8 @@ func TestSharedStartHasOneLockForAllTriggers(t *testing.T) {
 	f.MustSucceed(ruleEvent("b", 4), singleton.Duplicate)
 	f.MustSucceed(ruleEvent("b", 1), singleton.Superseded)
 	f.MustSucceed(payload(t, schedule, events.Tick{Time: minute(2), Force: true}), singleton.Completed)
-	f.MustSucceed(`{}`, singleton.Completed)
 	f.MustSucceed(`{"report": "daily"}`, singleton.Completed)
+	f.MustFail(`{}`, "errorString", trigger.InputsVariable)
 	f.MustFail(`{"Records": []}`, "errorString", trigger.InputsVariable)
 	f.MustFail(`{"tick": "\u003caws.scheduler.scheduled-time\u003e"}`, "errorString", "jsonencode")
 	if got := lockNames(t, f.DB.Client(), trigger.DefaultResource); !slices.Equal(got, []string{functionARN}) {
@@ -232,13 +232,31 @@ func TestSharedStartPrintsSettingsForObserver(t *testing.T) {
 	wantContains(t, strings.Join(output, "\n"), "SOLOTICK_LOCK_TABLE is not set", "set SOLOTICK_SPEC to "+exportSpec)
 }
 
-func TestStartRejectsFirstRunAfterDate(t *testing.T) {
+func TestSharedStartRejectsConflictingSettings(t *testing.T) {
 	t.Parallel()
-	const rejection = "set a later " + firstrun.Variable
+	for spec, want := range map[string]string{
+		strings.Replace(exportSpec, `"1h"`, `"2h"`, 1):    `sets {"finishWithin": "1h"}, but`,
+		strings.Replace(exportSpec, `"10s"`, `0`, 1):      `sets {"lease": "10s"}, but`,
+		`{"name": "export", "schedule": "rate(2 hours)"}`: `sets {"schedule": "rate(1 hour)"}, but`,
+	} {
+		f := shared(t, "with partitions", describe.Spec+"="+spec)
+		if res := f.Invoke(ruleEvent("a", 1)); res.FunctionError == "" {
+			t.Errorf("%s: the job ran: %s", spec, res.Payload)
+			continue
+		}
+		awaitLine(f, want)
+	}
 
+	// The variable can rename the job, write a value differently, and add a setting.
+	f := shared(t, "with partitions", describe.Spec+`={"name": "other", "lease": "10s", "finishWithin": "60m", "partitions": 2, "catchUp": "48h"}`)
+	f.MustSucceed(ruleEvent("a", 1), singleton.Continued)
+}
+
+func TestStartWaitsForStartAfterDate(t *testing.T) {
+	t.Parallel()
 	installed := shared(t, "without data", describe.Spec+`={"name": "reminder"}`, firstrun.Variable+"=2025-12-01")
-	wantContains(t, installed.Invoke(ruleEvent("a", 1)).ErrorMessage, rejection)
+	installed.MustSucceed(ruleEvent("a", 1), singleton.NoStart)
 
 	inStack, _ := deploy(t, "without data", map[string]string{firstrun.Variable: "2025-12-01"}).invoke(tick)
-	wantContains(t, inStack.ErrorMessage, rejection)
+	wantContains(t, string(inStack.Payload), string(singleton.NoStart))
 }
