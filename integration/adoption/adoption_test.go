@@ -51,7 +51,7 @@ func TestAdoption(t *testing.T) {
 		})
 	}
 
-	a.solotick(2, "install") // fails without --yes, because there is no terminal
+	a.solotick(2, "install", "--email", alertEmail) // fails without --yes, because there is no terminal
 	first := a.install()
 	deployAll("before", false, 2)
 	alerts := &alertLog{queue: a.subscribe(first.Topic, "alerts")}
@@ -82,7 +82,7 @@ func TestAdoption(t *testing.T) {
 	}
 
 	a.solotick(2, "uninstall", "--yes")
-	if updated := a.install("--email", "oncall@example.com"); updated != first {
+	if updated := a.install("--email", "team@example.com"); updated != first {
 		t.Errorf("a settings change replaced resources: got %+v, want %+v", updated, first)
 	}
 	status := a.solotick(0, "status")
@@ -176,9 +176,12 @@ type installed struct {
 	Verified                        bool
 }
 
+// alertEmail receives the installation's alerts, unless a test passes another address.
+const alertEmail = "oncall@example.com"
+
 func (a account) install(flags ...string) (i installed) {
 	a.Helper()
-	a.check(json.Unmarshal([]byte(a.solotick(0, append([]string{"install", "--yes", "--json"}, flags...)...)), &i))
+	a.check(json.Unmarshal([]byte(a.solotick(0, append([]string{"install", "--yes", "--json", "--email", alertEmail}, flags...)...)), &i))
 	if i.Layer == "" || i.Policy == "" || i.Topic == "" || !i.Verified {
 		a.Fatalf("incomplete installation: %+v", i)
 	}

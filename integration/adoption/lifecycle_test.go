@@ -54,7 +54,7 @@ func (a account) wantPipelineStackManaged() {
 	a.upload(a.artifacts())
 	a.solotick(0, "install", "--verify-only", "--yes", "--bucket", bucket)
 	outputs := a.deployStack("solotick", read(a.T, a.dir, "solotick.template.json"), map[string]string{"CodeBucket": bucket, "ExistingTable": "true"})
-	if got := a.install("--email", "oncall@example.com").Layer; got != outputs["LayerArn"] {
+	if got := a.install().Layer; got != outputs["LayerArn"] {
 		a.Errorf("got the layer %s, want the pipeline's layer %s", got, outputs["LayerArn"])
 	}
 	a.solotick(0, "uninstall", "--yes")
@@ -64,7 +64,7 @@ func (a account) wantPipelineStackManaged() {
 func (a account) installWithInterruptions() installed {
 	a.Helper()
 	for _, step := range []string{"^Uploading", "^Deploying stack solotick-probe", "^Testing", "passed", "^Deploying stack solotick$"} {
-		cmd, pattern := a.command("install", "--yes"), regexp.MustCompile(step)
+		cmd, pattern := a.command("install", "--yes", "--email", alertEmail), regexp.MustCompile(step)
 		cmd.Stderr = nil
 		progress, err := cmd.StderrPipe()
 		a.check(errors.Join(err, cmd.Start()))

@@ -37,8 +37,9 @@ func newInstall(t *target) *cobra.Command {
 and prints the settings to add to each function. Its CloudFormation stack is
 named solotick.
 
-It first tests the lock policy, your KMS key and a new --topic. The topic
-receives two test messages.
+A new installation requires --email or --topic, which receives the alerts.
+The command first tests the lock policy, your KMS key and a new --topic. The
+topic receives two test messages.
 
 Run the command again to upgrade, or to resume after an interruption. If you
 omit a flag, the installed setting is kept. To remove a setting, pass an empty

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -25,8 +26,15 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
+// install adds an email address to the options if a new installation asks for one.
 func (f *fake) install(ctx context.Context, o Options) error {
 	p, err := f.account.Plan(ctx, o)
+	if errors.Is(err, errNoRecipient) {
+		settings := map[string]string{installation.AlertEmail: "oncall@example.com"}
+		maps.Copy(settings, o.Settings)
+		o.Settings = settings
+		p, err = f.account.Plan(ctx, o)
+	}
 	if err == nil {
 		_, err = f.account.Apply(ctx, p, Code{layer: []byte(o.Version), version: o.Version})
 	}

@@ -25,8 +25,9 @@ import (
 )
 
 var (
-	errDowngrade = errors.New("upgrade the CLI, or add --downgrade")
-	errTable     = errors.New("table solotick exists but cannot be used")
+	errDowngrade   = errors.New("upgrade the CLI, or add --downgrade")
+	errNoRecipient = errors.New("nobody would receive the alerts of a new installation: add --email ADDRESS, or --topic ARN for your own SNS topic")
+	errTable       = errors.New("table solotick exists but cannot be used")
 
 	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 	policyARN  = regexp.MustCompile(`^arn:[a-z-]+:iam::\w+:policy/\S+$`)
@@ -110,6 +111,10 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		// Test the per-function policy even if it is not installed, to show whether it would work.
 		p.settings[installation.LockAccess] = cmp.Or(o.Settings[installation.LockAccess], installation.FunctionAccess)
 	case p.creates():
+		if p.settings[installation.AlertEmail] == "" && p.settings[installation.AlertTopic] == "" {
+			return nil, errNoRecipient
+		}
+
 		exists, err := a.hasTable(ctx)
 		if err != nil {
 			return nil, err
