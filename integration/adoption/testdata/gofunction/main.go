@@ -60,20 +60,16 @@ func feed(_ context.Context, e event) (any, error) {
 	return "done", log.Close()
 }
 
-// ledger logs the interval of each run. It fails while the file ledger-closed exists.
+// ledger logs the tick of each run. It fails while the file ledger-closed exists.
 func ledger(_ context.Context, run *solotick.Run) error {
 	if _, err := os.Stat(os.Getenv("TEST_DIR") + "/ledger-closed"); err == nil {
 		return errors.New("the ledger is closed")
-	}
-	since, tick, err := run.Interval()
-	if err != nil {
-		return err
 	}
 	log, err := openLog()
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(log, since.UTC().Format(time.RFC3339), tick.UTC().Format(time.RFC3339))
+	fmt.Fprintln(log, run.Tick.UTC().Format(time.RFC3339))
 	return log.Close()
 }
 
