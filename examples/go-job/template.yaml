@@ -13,15 +13,13 @@ Resources:
   Refill:
     Type: AWS::Serverless::Function
     Metadata:
-      BuildMethod: makefile
+      SkipBuild: true # `make deploy` builds the executable
     Properties:
       FunctionName: !Sub ${AWS::StackName}-refill # a new name gives the job a new lock
       Runtime: provided.al2023
       Architectures: [x86_64] # must match GOARCH in the Makefile
       Handler: bootstrap
-      # Name the whole module, because SAM's cache ignores changes outside this directory.
-      # Deploy with `make deploy`. Without a build, SAM would upload every file, including .env.
-      CodeUri: .
+      CodeUri: dist/refill # SAM uploads every file here, so never name a directory that can contain .env
       Timeout: 120 # includes the wait for a crashed run's lease
       Environment:
         Variables:

@@ -44,9 +44,11 @@ func TestGoJobRecipes(t *testing.T) {
 	// A tool's cache must notice an edit outside the function's directory.
 	a.editFile("refill/main.go", `"context"`, `"context"; "shop/quota"`)
 	a.editFile("refill/main.go", `"100"`, "quota.Credits")
-	a.editFile("samconfig.toml", "[default.build.parameters]", "[default.build.parameters]\ncached = true")
 
-	a.wantToolError("sam", "sam deploy", "Template file not found") // instead of uploading the source
+	a.writeFile(".env", "PASSWORD=local")
+	for _, command := range []string{"sam deploy", "sam deploy -t template.yaml", "sam package --resolve-s3"} {
+		a.wantToolError("sam", command, "does not exist") // instead of uploading the source
+	}
 
 	for _, tool := range []string{"cdk", "sam"} {
 		t.Run(tool, func(t *testing.T) {
@@ -54,7 +56,7 @@ func TestGoJobRecipes(t *testing.T) {
 			job := "go-job-" + tool + "-refill"
 			a.writeQuota(`"100"`)
 			redeploy := a.deployRecipe(tool)
-			a.wantExecutableByAll(job)
+			a.wantOnlyExecutable(job)
 			table := a.shopTable(job)
 
 			tick := pastTick(40 * time.Minute)
@@ -85,7 +87,7 @@ func TestGoJobRecipes(t *testing.T) {
 			a.want(0, "status --check "+job)
 
 			if tool == "cdk" {
-				a.wantExecutableByAll("go-job-cdk-credit")
+				a.wantOnlyExecutable("go-job-cdk-credit")
 				a.creditConcurrently("go-job-cdk-credit", 4)
 				a.wantNumber(table, "BALANCE#ada", "balance", "4")
 			}
@@ -151,9 +153,9 @@ func (a account) editFile(name, from, to string) {
 	a.writeFile(name, strings.ReplaceAll(text, from, to))
 }
 
-// wantExecutableByAll checks the mode of the deployed executable. Unlike the emulator, Lambda runs it
-// as another user.
-func (a account) wantExecutableByAll(function string) {
+// wantOnlyExecutable checks that the deployed code is one file, which all users can execute. Unlike the
+// emulator, Lambda runs it as another user.
+func (a account) wantOnlyExecutable(function string) {
 	a.Helper()
 	out, err := lambda.NewFromConfig(a.cfg).GetFunction(a.Context(), &lambda.GetFunctionInput{FunctionName: &function})
 	a.check(err)
@@ -171,6 +173,10 @@ func (a account) wantExecutableByAll(function string) {
 
 	archive, err := zip.NewReader(bytes.NewReader(code), int64(len(code)))
 	a.check(err)
+	if len(archive.File) != 1 {
+		a.Errorf("%s has %d files, want only bootstrap", function, len(archive.File))
+	}
+
 	info, err := fs.Stat(archive, "bootstrap")
 	a.check(err)
 	if info.Mode()&0o555 != 0o555 {
