@@ -73,6 +73,7 @@ func synth() (err error) {
 		Verifier:  verifier,
 		Languages: languages,
 		Stage:     stage, Functions: "dist/lambda", Architecture: value("architecture"), Tracing: value("tracing") == "true",
+		AlertEmail:  value("alertEmail"),
 		CacheSource: value("cacheSource"), CacheTarget: value("cacheTarget"),
 	})
 	if err != nil {

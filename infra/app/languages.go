@@ -77,6 +77,7 @@ func (s *stack) deployFunction(spec job.Spec, runtime awslambda.Runtime, handler
 
 	j, err := cdk.NewSingletonJob(s.scope, spec.Name, &cdk.SingletonJobProps{
 		Spec: spec, Locks: s.locks, Bus: s.bus, Function: f, FunctionLogs: logs, Wrapper: &cdk.Wrapper{Code: s.props.Languages.Wrapper}, Disabled: disabled, Hosting: s.hosting,
+		Environment: s.environment(nil),
 	})
 	if err != nil {
 		return nil, err

@@ -20,6 +20,7 @@ var accepted = []struct{ rule, on, reason string }{
 	{"Serverless-SQSRedrivePolicy", "/Undelivered/Resource", deadLetters},
 	{"Serverless-SQSRedrivePolicy", "/Failed/Resource", deadLetters},
 	{"AwsSolutions-IAM5[Resource::arn:<AWS::Partition>:lambda:<AWS::Region>:<AWS::AccountId>:function:*]", "/Observer/Role/DefaultPolicy/Resource", "lambda:ListTags reads the tag for alert routing"},
+	{"Serverless-SNSRedrivePolicy", "/Alarms/Email/Resource", "no alert would report a queue of undelivered emails; solotick check finds a lost subscription"},
 	{"Serverless-LambdaDLQ", "/Function/Resource", "failed events go to an on-failure destination, which also records the error"},
 	{"Serverless-LambdaTracing", "/Function/Resource", "tracing costs extra and is optional: enable it with -c tracing=true"},
 }
@@ -32,7 +33,7 @@ func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	context := *context(t)
 	context["@aws-cdk/core:annotationsInValidationReport"] = false // keeps annotations visible to assertions
 	a := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), Context: &context, BuiltinCloudFormationValidation: jsii.Bool(false)})
-	s := stackIn(t, a, "solotick-test", app.Props{Stage: app.Prod})
+	s := stackIn(t, a, "solotick-test", app.Props{Stage: app.Prod, AlertEmail: "you@example.com"})
 	awscdk.Aspects_Of(a).Add(cdknag.NewAwsSolutionsChecks(nil), nil)
 	awscdk.Aspects_Of(a).Add(cdknag.NewServerlessChecks(nil), nil)
 	annotations := assertions.Annotations_FromStack(s)

@@ -70,7 +70,7 @@ func TestCacheRefreshWithoutURLsDoesNotFire(t *testing.T) {
 
 func TestRedeployedStackKeepsStatefulResources(t *testing.T) {
 	for _, stage := range []string{app.Dev, app.Prod} {
-		s := stackIn(t, newApp(t, false), "solotick-"+stage, app.Props{Stage: stage, Languages: &app.Languages{Wrapper: stubWrapper(t), Sources: "functions"}})
+		s := stackIn(t, newApp(t, false), "solotick-"+stage, app.Props{Stage: stage, AlertEmail: "you@example.com", Languages: &app.Languages{Wrapper: stubWrapper(t), Sources: "functions"}})
 
 		redeploy.Check(t, "infra/app/testdata/deployed/"+stage+".json", assertions.Template_FromStack(s, nil))
 		if got := *s.TerminationProtection(); got != (stage == app.Prod) {

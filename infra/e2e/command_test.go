@@ -37,6 +37,8 @@ func TestCDKLifecycle(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	checkProdWithoutEmail(t)
+
 	// Simulate a stale build with the wrong executable. The deployment must rebuild it.
 	programs := filepath.Join(root, "dist", "lambda")
 	stale, err := os.ReadFile(filepath.Join(programs, "observer", "bootstrap"))
@@ -70,15 +72,35 @@ func TestCDKLifecycle(t *testing.T) {
 	}
 }
 
-// run runs a command in the root of the repository.
-func run(t *testing.T, name string, args ...string) {
+// checkProdWithoutEmail checks that a missing subscriber blocks only the commands that use the template.
+func checkProdWithoutEmail(t *testing.T) {
+	t.Helper()
+	prod := []string{"--app", "dist/infra", "--build", "exit 0", "--output", t.TempDir(), "-c", "stage=prod", "-c", "alertEmail="}
+
+	out, err := inRoot(t, "npx", append([]string{"cdk", "deploy"}, prod...)...).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "set alertEmail") {
+		t.Errorf("deploy: got %v, want an error that asks for alertEmail\n%s", err, out)
+	}
+
+	for _, command := range []string{"cdk ls", "cdk bootstrap", "cdk destroy --force"} {
+		run(t, "npx", append(strings.Fields(command), prod...)...)
+	}
+}
+
+// inRoot returns a command that runs in the root of the repository.
+func inRoot(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), name, args...)
 	c.Dir = root
 	c.Env = append(os.Environ(), "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_REQUIRE_APPROVAL=never")
+	return c
+}
 
+// run runs a command that must succeed.
+func run(t *testing.T, name string, args ...string) {
+	t.Helper()
 	began := time.Now()
-	out, err := c.CombinedOutput()
+	out, err := inRoot(t, name, args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
 	}

@@ -39,6 +39,7 @@ func (v *verification) deploy(ctx context.Context) error {
 		"--app", "dist/infra", "--build", "exit 0", "--output", output,
 		"--require-approval", "never", "--progress", "events", "--no-lookups",
 		"-c", "stage=dev",
+		"-c", "alertEmail=",
 		"-c", "languages=false",
 		"-c", "cacheSource=",
 		"-c", "cacheTarget=",

@@ -148,6 +148,7 @@ func TestProjectHasRepositoryFeatureFlags(t *testing.T) {
 	if err := errors.Join(json.Unmarshal(text, &ours), json.Unmarshal([]byte(files["infra/cdk.json"]), &generated)); err != nil {
 		t.Fatal(err)
 	}
+	delete(ours.Context, "alertEmail") // a setting of the sample stack
 	if !reflect.DeepEqual(generated.Context, ours.Context) {
 		t.Error("the feature flags differ: copy the context of cdk.json to template/cdk.json.tmpl")
 	}
