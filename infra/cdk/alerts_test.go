@@ -170,7 +170,7 @@ func TestAlertAfterReachesObserverAndManifest(t *testing.T) {
 	w := newWorld(t)
 	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
 	p := cdk.MonitoringProps{Topic: awssns.NewTopic(w.stack, jsii.String("Topic"), nil)}
-	for name, value := range map[string]string{"valid": "2 hours", "invalid": "90"} {
+	for name, value := range map[string]string{"delayed": "2 hours", "default": ""} {
 		s := spec
 		s.Name = name
 		p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{Spec: s, Bus: bus, Environment: map[string]string{"SOLOTICK_ALERT_AFTER": value}}))
@@ -184,10 +184,9 @@ func TestAlertAfterReachesObserverAndManifest(t *testing.T) {
 	}
 	for kind, want := range map[string]string{"AWS::Scheduler::Schedule": `"alert_after_s":7200`, "AWS::SSM::Parameter": `"alert_after":7200000000000`} {
 		if text := fmt.Sprint(w.resources(kind)); !strings.Contains(text, want) || strings.Count(text, "alert_after") != 1 {
-			t.Errorf("want %s only for the valid job in %s", want, text)
+			t.Errorf("want %s only for the delayed job in %s", want, text)
 		}
 	}
-	assertions.Annotations_FromStack(w.stack).HasWarning(new("/stack/invalid"), assertions.Match_StringLikeRegexp(new("invalid SOLOTICK_ALERT_AFTER")))
 }
 
 // The package comment tells users to import an encrypted topic in this way.

@@ -96,7 +96,8 @@ func synthesizeEditedApp(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source := strings.NewReplacer("{{.Name}}", "letters", "{{.Variable}}", "Letters", `"{{.Module}}/jobs"`, `"maps"; "time"`).Replace(string(text))
+	source := strings.NewReplacer("{{.Name}}", "letters", "{{.Variable}}", "Letters", `"{{.Module}}/jobs"`, `"time"`,
+		`alertEmail = ""`, `alertEmail = "you@example.com"`).Replace(string(text))
 	for anchor, code := range map[string]string{
 		"\tif err == nil {\n\t\tapp.Synth(":       readme.Block(t, deployGuide, "edit: second environment"),
 		"\tdeployment, err := cdk.NewDeployment(": "props.Hosting = sharedHosting[*stack.StackName()]\n" + readme.Block(t, deployGuide, "edit: tag one job"),

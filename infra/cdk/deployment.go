@@ -3,7 +3,6 @@ package cdk
 import (
 	"errors"
 	"fmt"
-	"reflect"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
@@ -17,14 +16,18 @@ type DeploymentProps struct {
 	// and Bus unset.
 	Jobs []SingletonJobProps
 	// Topic receives the alerts; see [MonitoringProps.Topic]. The default is a new topic.
+	//
+	// The app must subscribe to that new topic, or add it to a chat channel. Otherwise `cdk synth`, `diff`
+	// and `deploy` fail. To subscribe outside the app, pass your own topic.
 	Topic awssns.ITopic
 
 	// Hosting applies to the observer and to each job whose own Hosting is the zero value. Its
 	// EncryptionKey and Removable also apply to the lock table, and its Tags to all other resources.
 	//
-	// A job that sets any field of its Hosting, such as Tags, inherits no other field. To change one
-	// setting, give the job a copy of this Hosting with a separate Tags map. Synthesis prints the
-	// settings that a job drops. If that is intended, acknowledge the info "solotick:JOB:hosting".
+	// A job that sets any field of its Hosting inherits only the EncryptionKey, the PermissionsBoundary
+	// and the tags that it leaves unset. It can therefore stay outside the VPC. To keep the other
+	// settings, give the job a copy of this Hosting, and change the copy. Synthesis prints the settings
+	// that a job drops. If that is intended, acknowledge the info "solotick:JOB:hosting".
 	Hosting
 }
 
@@ -67,9 +70,7 @@ func newDeployment(stack awscdk.Stack, p *DeploymentProps, observerCode string) 
 	for i, j := range p.Jobs {
 		j.Locks = d.Locks
 		j.Bus = d.Bus
-		if reflect.ValueOf(j.Hosting).IsZero() {
-			j.Hosting = p.Hosting
-		}
+		j.Hosting = j.inherit(p.Hosting)
 		jobs[i], err = NewSingletonJob(stack, j.Spec.Name, &j)
 		if err != nil {
 			return nil, err
@@ -86,6 +87,7 @@ func newDeployment(stack awscdk.Stack, p *DeploymentProps, observerCode string) 
 	if d.Topic == nil {
 		d.Topic = awssns.NewTopic(stack, jsii.String("Alarms"), nil)
 		tag(d.Topic, p.Tags)
+		awscdk.Aspects_Of(d.Topic).Add(&subscriberCheck{d.Topic}, nil)
 	}
 	d.Monitoring, err = NewMonitoring(stack, "Monitoring", &MonitoringProps{Jobs: jobs, Observer: d.Observer, Topic: d.Topic})
 	if err != nil {

@@ -77,9 +77,30 @@ func TestDeploymentMatchesSeparateConstructors(t *testing.T) {
 func TestRedeployedProjectKeepsStatefulResources(t *testing.T) {
 	w := newProjectWorld(t)
 	w.stack = awscdk.NewStack(awscdk.Stage_Of(w.stack), new("report"), nil)
-	w.deployment(cdk.DeploymentProps{Jobs: []cdk.SingletonJobProps{{Spec: spec, Code: w.code}}})
+	subscribeEmail(w.deployment(cdk.DeploymentProps{Jobs: []cdk.SingletonJobProps{{Spec: spec, Code: w.code}}}).Topic)
 
 	redeploy.Check(t, "testdata/deployed/project.json", w.template())
+}
+
+func TestRetainedAppDeletesRemovedSchedules(t *testing.T) {
+	w, p := emptyWorld(t)
+	w.deployment(p)
+	awscdk.RemovalPolicies_Of(w.stack.Node().Root()).Retain(nil)
+
+	schedules := w.resources("AWS::Scheduler::Schedule")
+	if len(schedules) != 3 {
+		t.Fatalf("got %d schedules, want one for each job and the observer", len(schedules))
+	}
+	for id, r := range schedules {
+		if r["DeletionPolicy"] != nil || r["UpdateReplacePolicy"] != nil {
+			t.Errorf("%s would still fire after its removal: %v", id, r)
+		}
+	}
+	for id, r := range w.resources("AWS::Events::EventBus") {
+		if r["DeletionPolicy"] != "Retain" {
+			t.Errorf("the app's policy does not apply to %s", id)
+		}
+	}
 }
 
 func TestDeploymentAppliesOptions(t *testing.T) {
@@ -112,6 +133,9 @@ func TestDeploymentRejectsInvalidProps(t *testing.T) {
 		"Jobs[1]":               func(_ *world, p *cdk.DeploymentProps) { p.Jobs[1].Spec = job.Spec{} },
 		"Locks or Bus":          func(w *world, p *cdk.DeploymentProps) { p.Jobs[0].Locks = w.locks },
 		"letters":               func(_ *world, p *cdk.DeploymentProps) { p.Jobs[1] = p.Jobs[0] },
+		"invalid SOLOTICK_ALERT_AFTER": func(_ *world, p *cdk.DeploymentProps) {
+			p.Jobs[0].Environment = map[string]string{"SOLOTICK_ALERT_AFTER": "90"}
+		},
 		"'Bus'": func(w *world, _ *cdk.DeploymentProps) {
 			awscdk.NewCfnWaitConditionHandle(w.stack, jsii.String("Bus"), nil)
 		},

@@ -4,26 +4,38 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/jsii-runtime-go"
 )
 
-// droppedSettings returns the fields and tags that a deployment's Hosting sets, and a job's own
-// Hosting does not. A setting with a different value is an override, and is not returned.
-func droppedSettings(shared, own Hosting) (names []string) {
-	for field, value := range reflect.ValueOf(shared).Fields() {
-		ownValue := reflect.ValueOf(own).FieldByIndex(field.Index)
-		if field.Name != "Tags" && isSet(value) && !isSet(ownValue) {
-			names = append(names, field.Name)
-		}
+// inherit returns a job's Hosting within a deployment that has the shared Hosting.
+func (h Hosting) inherit(shared Hosting) Hosting {
+	if reflect.ValueOf(h).IsZero() {
+		return shared
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(shared.Tags)) {
-		if _, kept := own.Tags[key]; !kept {
-			names = append(names, fmt.Sprintf("Tags[%q]", key))
+	if h.EncryptionKey == nil {
+		h.EncryptionKey = shared.EncryptionKey
+	}
+	if h.PermissionsBoundary == nil {
+		h.PermissionsBoundary = shared.PermissionsBoundary
+	}
+
+	tags := map[string]string{}
+	maps.Copy(tags, shared.Tags)
+	maps.Copy(tags, h.Tags)
+	h.Tags = tags
+	return h
+}
+
+// droppedSettings returns the fields that a deployment's Hosting sets, and a job's Hosting does not.
+// A setting with a different value is an override, and is not returned.
+func droppedSettings(shared, own Hosting) (names []string) {
+	for field, value := range reflect.ValueOf(shared).Fields() {
+		if isSet(value) && !isSet(reflect.ValueOf(own).FieldByIndex(field.Index)) {
+			names = append(names, field.Name)
 		}
 	}
 	return names
@@ -43,7 +55,7 @@ func (j *SingletonJob) reportDropped(settings []string) {
 		return
 	}
 
-	message := fmt.Sprintf("job %q has its own Hosting, which drops these settings of the deployment: %s. To keep them, give the job a copy of the deployment's Hosting with a separate Tags map, and change the copy.",
+	message := fmt.Sprintf("job %q has its own Hosting, which drops these settings of the deployment: %s. To keep them, give the job a copy of the deployment's Hosting, and change the copy.",
 		j.Spec.Name, strings.Join(settings, ", "))
 	awscdk.Annotations_Of(j.Construct).AddInfoV2(jsii.String("solotick:"+j.Spec.Name+":hosting"), &message)
 }

@@ -2,7 +2,6 @@ package cdk_test
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
 	"strings"
 	"testing"
@@ -66,7 +65,9 @@ func TestDeploymentNamesEachDroppedSetting(t *testing.T) {
 		own["no"+field.Name] = hosting
 		want["no"+field.Name] = field.Name
 	}
-	want["noTags"] = `Tags["cost-center"], Tags["team"]`
+	for _, inherited := range []string{"noEncryptionKey", "noPermissionsBoundary", "noTags"} {
+		delete(own, inherited)
+	}
 
 	// The CDK rejects subnets and security groups without a VPC.
 	public := own["noVpc"]
@@ -77,9 +78,8 @@ func TestDeploymentNamesEachDroppedSetting(t *testing.T) {
 
 	emptied := shared
 	emptied.SecurityGroups = []awsec2.ISecurityGroup{}
-	emptied.Tags = map[string]string{"team": "billing"}
 	own["emptied"] = emptied
-	want["emptied"] = `SecurityGroups, Tags["cost-center"]`
+	want["emptied"] = "SecurityGroups"
 
 	for name, j := range w.hostedDeployment(shared, own).Jobs {
 		if got := annotations(j.Construct, "info"); len(got) != 1 || !strings.Contains(got[0], ": "+want[name]+". ") {
@@ -97,8 +97,9 @@ func TestDeploymentIsSilentIfNoSettingIsDropped(t *testing.T) {
 	changed.Architecture = awslambda.Architecture_ARM_64()
 	changed.LogRetention = awslogs.RetentionDays_ONE_WEEK
 	changed.Removable = true
-	changed.Tags = maps.Clone(shared.Tags)
-	changed.Tags["team"] = ""
+	changed.EncryptionKey = nil
+	changed.PermissionsBoundary = nil
+	changed.Tags = map[string]string{"team": ""}
 
 	for name, j := range w.hostedDeployment(shared, map[string]cdk.Hosting{"inherited": {}, "copied": shared, "changed": changed}).Jobs {
 		if got := annotations(j.Construct, "info"); got != nil {
@@ -107,12 +108,28 @@ func TestDeploymentIsSilentIfNoSettingIsDropped(t *testing.T) {
 	}
 }
 
-// Merging the two values would change deployed stacks.
-func TestTaggedJobDoesNotInheritHosting(t *testing.T) {
+func TestTaggedJobInheritsKeyBoundaryAndTagsButNoVPC(t *testing.T) {
 	w, shared := emptyHostedWorld(t)
 	tagged := w.hostedDeployment(shared, map[string]cdk.Hosting{"invoices": {Tags: map[string]string{"team": "billing"}}}).Jobs["invoices"]
 	if *tagged.Function.IsBoundToVpc() {
 		t.Error("the job is in the deployment's VPC")
+	}
+	for kind, property := range map[string]string{
+		"AWS::Lambda::Function": "KmsKeyArn", "AWS::SQS::Queue": "KmsMasterKeyId", "AWS::Logs::LogGroup": "KmsKeyId", "AWS::IAM::Role": "PermissionsBoundary",
+	} {
+		for id, p := range w.properties(kind) {
+			if p[property] == nil {
+				t.Errorf("%s has no %s", id, property)
+			}
+
+			want := "[map[Key:cost-center Value:42] map[Key:team Value:night]]"
+			if strings.HasPrefix(id, "invoices") {
+				want = strings.Replace(want, "night", "billing", 1)
+			}
+			if got := fmt.Sprint(p["Tags"]); got != want {
+				t.Errorf("%s has the tags %s, want %s", id, got, want)
+			}
+		}
 	}
 	golden.Text(t, strings.Join(annotations(tagged.Construct, "info"), "\n"))
 

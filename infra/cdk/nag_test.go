@@ -24,14 +24,18 @@ var nagRule = regexp.MustCompile(`(AwsSolutions|Serverless)-\w+`)
 func (w *world) nagFindings(p cdk.DeploymentProps) (findings []string) {
 	w.Helper()
 	existing := len(*w.stack.Node().Children())
-	w.deployment(p)
+	topic := w.deployment(p).Topic
+	created := (*w.stack.Node().Children())[existing:]
+	awssns.NewSubscription(w.stack, new("Email"), &awssns.SubscriptionProps{ // its findings are the user's
+		Topic: topic, Protocol: awssns.SubscriptionProtocol_EMAIL, Endpoint: new("you@example.com"),
+	})
 
 	withoutReports := &cdknag.NagPackProps{Reports: new(false)}
 	awscdk.Aspects_Of(w.stack).Add(cdknag.NewAwsSolutionsChecks(withoutReports), nil)
 	awscdk.Aspects_Of(w.stack).Add(cdknag.NewServerlessChecks(withoutReports), nil)
 	w.template() // runs the aspects
 
-	for _, child := range (*w.stack.Node().Children())[existing:] {
+	for _, child := range created {
 		for _, c := range *child.Node().FindAll(constructs.ConstructOrder_PREORDER) {
 			if len(*c.Node().Children()) > 0 {
 				continue // findings belong to resources

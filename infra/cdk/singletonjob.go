@@ -90,8 +90,8 @@ type SingletonJobProps struct {
 	// still the due time.
 	FlexibleWindow time.Duration
 
-	// Hosting applies to all resources that the construct creates. In a deployment, setting any
-	// of its fields, such as Tags, replaces the whole [DeploymentProps.Hosting].
+	// Hosting applies to all resources that the construct creates. In a deployment, see
+	// [DeploymentProps.Hosting] for the settings that the job inherits.
 	Hosting
 }
 
@@ -154,10 +154,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	}
 
 	warnings := append(schedule.DeployWarnings(p.Spec, time.Now()), releaseWarnings(p.Code)...)
-	alertAfter, invalid := overdue.ParseAlertAfter(p.Environment[overdue.AlertAfterVariable])
-	if invalid != nil {
-		warnings = append(warnings, invalid.Error())
-	}
+	alertAfter, _ := overdue.ParseAlertAfter(p.Environment[overdue.AlertAfterVariable]) // check has validated it
 
 	p.Spec = schedule.WithInterval(p.Spec.WithDefaults())
 	j = &SingletonJob{Construct: constructs.NewConstruct(scope, jsii.String(id)), Spec: p.Spec, overdue: overdue.NewJob(p.Spec, p.FlexibleWindow, p.Disabled), window: p.FlexibleWindow}
@@ -248,7 +245,8 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 	if n := p.Spec.Name; len(n) > maxNameLength || strings.ContainsFunc(n, func(r rune) bool { return r > '~' }) || strings.Contains(n, "${") {
 		reject("invalid Name %q: must be at most %d ASCII characters and must not contain \"${\"", n, maxNameLength)
 	}
-	problems = append(problems, p.checkWindow(), p.checkCode())
+	_, alertAfterErr := overdue.ParseAlertAfter(p.Environment[overdue.AlertAfterVariable])
+	problems = append(problems, alertAfterErr, p.checkWindow(), p.checkCode())
 	if p.Wrapper != nil {
 		problems = append(problems, p.Wrapper.check(p.Function))
 	}

@@ -21,7 +21,7 @@ func ParseAlertAfter(text string) (time.Duration, error) {
 
 	age, err := duration.Parse(text)
 	if err != nil || age < shortest || age > longest {
-		return 0, fmt.Errorf(`invalid %s %.40q: must be a duration between 5m and 7d, such as "2h"; the job pages by the default rule`, AlertAfterVariable, text)
+		return 0, fmt.Errorf(`invalid %s %.40q: must be a duration between 5m and 7d, such as "2h"`, AlertAfterVariable, text)
 	}
 	return age, nil
 }

@@ -399,7 +399,7 @@ func startsWrapper(runtime string) bool {
 func (f *Function) readAlertAfter(text string) {
 	age, err := overdue.ParseAlertAfter(text)
 	if err != nil {
-		f.warn("alerts", err.Error())
+		f.warn("alerts", err.Error()+"; the job pages by the default rule")
 		return
 	}
 

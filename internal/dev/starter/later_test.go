@@ -49,14 +49,14 @@ func TestLaterStepsInWorkspace(t *testing.T) {
 
 func (u *user) synthesizeNewProject() {
 	u.markHandler(handlerFile, "the first handler")
-	if out := u.sh(synth + " 2>&1"); !strings.Contains(out, "minutes") {
+	if out := u.wantFailure(synth, "set alertEmail"); !strings.Contains(out, "minutes") {
 		u.Error("the build does not say how long it can take")
 	}
-	u.wantAssembly(firstSchedule, "the first handler")
+	u.sh("(cd infra && cdk ls)")
 
-	if strings.Contains(u.read("infra/cdk.out/purge.template.json"), "AWS::SNS::Subscription") {
-		u.Error("the app subscribes an empty alertEmail")
-	}
+	u.setAlertEmail()
+	u.sh(synth)
+	u.wantAssembly(firstSchedule, "the first handler")
 }
 
 // exposeSecret puts a secret's value in a variable, which only a feature flag prevents.

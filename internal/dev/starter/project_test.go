@@ -68,6 +68,11 @@ func (u *user) wantFailure(line, want string) string {
 	return string(out)
 }
 
+func (u *user) setAlertEmail() {
+	u.Helper()
+	u.replace("infra/main.go", `alertEmail = ""`, `alertEmail = "you@example.com"`)
+}
+
 // markHandler changes the message that the handler logs, which identifies its build.
 func (u *user) markHandler(file, mark string) {
 	u.Helper()

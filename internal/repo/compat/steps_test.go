@@ -8,6 +8,12 @@ var upgradeSteps = []step{
 	{named: "--tick-event", files: "terminal.json", old: `"--tick-event",`},
 	{named: "LastQueued", files: "documents.json", old: `"Pending"`, new: `"LastQueued"`},
 	{named: "PauseInEffect", files: "documents.json", old: `"Rests"`, new: `"PauseInEffect"`},
+	{named: "alertEmail", files: "internal/dev/starter/template/infra.go.tmpl", old: `alertEmail = ""`, new: `alertEmail = "you@example.com"`},
+	{
+		named: "with the ID `Alarms`", files: "docs/deploy.md", old: "cdk.NewDeployment(stack, &cdk.DeploymentProps{",
+		new: `cdk.NewDeployment(stack, &cdk.DeploymentProps{Topic: awssns.NewTopic(stack, jsii.String("Alarms"), nil),`,
+	},
+	{named: "with the ID `Alarms`", files: "docs/deploy.md", old: `/awsdynamodb"`, new: `/awsdynamodb"; "github.com/aws/aws-cdk-go/awscdk/v2/awssns"`},
 
 	interval("docs/jobs.md", "\trun.Count(\"periods\"", "return err"),
 	interval("example_test.go", "\t\treturn exportOrders(ctx, run.Since", "return err"),
