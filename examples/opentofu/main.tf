@@ -2,7 +2,7 @@
 #
 #   solotick install --output files
 #   tofu init
-#   tofu apply -var region=eu-west-1 -var bucket=BUCKET
+#   tofu apply -var region=eu-west-1 -var bucket=BUCKET -var 'parameters={AlertEmail="oncall@example.com"}'
 #
 # To upgrade, repeat the first and last commands with the new CLI. The solotick command must be on
 # PATH, and its default credentials must belong to the provider's account.
@@ -34,7 +34,11 @@ variable "files" {
 variable "parameters" {
   description = "Stack parameters, such as KmsKey, AlertTopic and AlertEmail. Set ExistingTable to true if an earlier installation or a failed apply left its table"
   type        = map(string)
-  default     = {}
+
+  validation {
+    condition     = lookup(var.parameters, "AlertEmail", "") != "" || lookup(var.parameters, "AlertTopic", "") != ""
+    error_message = "Nobody would receive the alerts: set AlertEmail or AlertTopic."
+  }
 }
 
 provider "aws" {

@@ -111,7 +111,10 @@ func TestSecurityExample(t *testing.T) {
 		t.Errorf("got %v, want the key's test to fail", err)
 	}
 	a.wantTableKey(function, keys["First"])
-	_, err = apply(map[string]string{})
+	if out, err := apply(map[string]string{}); err == nil || !strings.Contains(out, "Nobody would receive") {
+		t.Errorf("got %v, want an error that asks for a recipient", err)
+	}
+	_, err = apply(map[string]string{"AlertEmail": alertEmail})
 	a.check(err)
 	a.wantTableKey(function, "")
 }
