@@ -26,7 +26,7 @@ func TestLaterStepsSubscription(t *testing.T) {
 	u.sh("solotick new purge && cd purge")
 	u.signIn()
 
-	steps := regexp.MustCompile("(?s)## Deploy.*?set `(\\w+)` in `(.+?)`.*?```sh\n(.+?)\n```.*?```sh\n(.+?)\n```").FindStringSubmatch(u.read("README.md"))
+	steps := regexp.MustCompile("(?s)## Deploy.*?set `(\\w+)` in `(.+?)`.*?```sh\n(.+?)\n```.*?```sh\n(solotick [^\n]* check\n.+?)\n```").FindStringSubmatch(u.read("README.md"))
 	if steps == nil {
 		t.Fatal("the README must set the address, deploy and verify, in that order")
 	}
