@@ -141,7 +141,9 @@ class Calendar {
     const start = firstMoment(first, offset);
     const end = firstMoment(secondDate, offset);
 
-    if (tick < end) {
+    // Without a start, an old tick would become the start, and the next would repeat every period.
+    const oldFirstTick = facts.state === "unknown" && !facts.fresh && Date.now() >= end;
+    if (tick < end && !oldFirstTick) {
       if (!facts.wholeRerun) return start;
       throw new RangeError(`the rerun would do nothing, because its tick is before the end of the first ${unit}, ${this.#first}: set an earlier first`);
     }

@@ -94,7 +94,9 @@ class Calendar:
             raise ValueError("a calendar needs a tick: use --tick now, or a trigger that sends the scheduled time")
         _check_zone(run.tick)
 
-        if _is_before_end(run.tick, self._unit, date, zone):
+        # Without a start, an old tick would become the start, and the next would repeat every period.
+        old_first_tick = run._start == "unknown" and not run._fresh and not _is_before_end(datetime.now(timezone.utc), self._unit, date, zone)
+        if _is_before_end(run.tick, self._unit, date, zone) and not old_first_tick:
             if run._whole_rerun:
                 raise ValueError(
                     f"the rerun would do nothing, because its tick is before the end of the first {self._unit}, {self._first}: set an earlier first"

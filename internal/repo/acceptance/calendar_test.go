@@ -86,3 +86,28 @@ func TestFinalHandlerKeepsPeriodThatMainHandlerSkipped(t *testing.T) {
 		main.wantSent("2000-01-02")
 	})
 }
+
+func TestRunSkippedSucceedsBeforeFirstPeriodEnds(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		months := period.Calendar{Unit: period.Month, TimeZone: "UTC", First: "2000-01"}
+		result := singleton.Skip(errors.New("invalid row"))
+		work := func(ctx context.Context, run *singleton.Run) error {
+			if _, err := months.Ended(run); err != nil {
+				return err
+			}
+			return singleton.Items(ctx, run, singleton.Loop[string]{
+				List:   func(context.Context, string) ([]string, bool, error) { return []string{"row"}, false, nil },
+				Key:    func(key string) string { return key },
+				Handle: func(context.Context, string, string) error { return result },
+			})
+		}
+		s.Deploy(&simulation.Function{Name: "report", Runtime: simulation.GoStart, Schedule: simulation.Nightly, Variables: []string{deployedDefault}, Work: work})
+		s.Pass(time.Hour)
+		s.Want(exitFailed, "status report --check")
+
+		s.Edit(func() { result = nil })
+		s.Want(exitOK, "run report --tick 2000-01-03T02:00:00Z --skipped --yes")
+
+		s.Want(exitOK, "status report --check")
+	})
+}

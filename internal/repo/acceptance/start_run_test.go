@@ -124,3 +124,22 @@ func TestOtherRecoveryCommandsPointToStart(t *testing.T) {
 		m.finish(simulation.Night)
 	})
 }
+
+func TestOldTickGivesRenamedCalendarNoStart(t *testing.T) {
+	for name, spec := range map[string]string{"catch-up job": "{}", "long job": longMoved} {
+		t.Run(name, func(t *testing.T) {
+			kind := movedKinds["calendar"]
+			kind.spec = spec
+			withMover(t, kind, func(m *mover) {
+				m.establish()
+				m.rename("invoices")
+
+				m.Want(exitFailed, "run invoices --tick 2000-01-02T02:00:00Z --force")
+				m.ticks(1)
+				m.Want(exitOK, m.commandIn(m.Shell("why invoices").Stdout, "--start-from billing"))
+
+				m.finish(simulation.Night)
+			})
+		})
+	}
+}

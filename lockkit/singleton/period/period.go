@@ -167,7 +167,10 @@ func (c Calendar) since(run *singleton.Run, date time.Time, zone *time.Location)
 		if facts.WholeRerun {
 			return start, fmt.Errorf("period: the rerun would do nothing, because its tick is before the end of the first %s, %s: set an earlier First", c.Unit, c.First)
 		}
-		return start, nil
+		if run.HasInterval() || facts.Fresh || time.Now().Before(end) {
+			return start, nil
+		}
+		return start, run.AskForStart(start) // this old tick would become the start, and the next would repeat every period
 	}
 
 	onTime := facts.Fresh && run.Tick.Sub(end) < allowance && run.Tick.Before(firstMoment(c.Unit.next(second), zone))
