@@ -83,6 +83,8 @@ func checkStart(p plan.Plan) verdict {
 	switch {
 	case !p.UnknownStart():
 		return verdict{}
+	case p.ResumesMovedCursor():
+		return verdict{NoStart, ErrNoStart}
 	case p.Start == firstrun.Always:
 		return verdict{NoStart, errLateFirstRun}
 	case p.Start == firstrun.Invalid:

@@ -208,6 +208,44 @@ func TestUndoneRenameContinuesUnfinishedTick(t *testing.T) {
 	})
 }
 
+func TestUndoneRenameDoesNotResumeCopiedCursor(t *testing.T) {
+	steps := map[string]int{} // of the tick of 03:00
+
+	work := func(m *mover, ctx context.Context, run *singleton.Run) error { // never asks for its interval
+		switch {
+		case !run.Tick.Equal(simulation.Night.Add(time.Hour)):
+			return nil
+		case run.Cursor == "":
+			steps["first"]++
+			if err := run.Checkpoint(ctx, "prepared"); err != nil {
+				return err
+			}
+			return simulation.ErrDown
+		case steps["second"] == 0 && m.job.Name == "billing":
+			return simulation.ErrDown
+		}
+		steps["second"]++
+		return nil
+	}
+	withMover(t, movedKind{runtime: simulation.GoStack, spec: longMoved, work: work}, func(m *mover) {
+		m.deploy("billing")
+		m.ticks(2)
+		m.rename("invoices")
+		m.Want(exitOK, "progress invoices --start-from billing --reason rename")
+		m.ticks(1)
+
+		m.rename("billing")
+		m.ticks(1)
+		if steps["first"] != 1 || steps["second"] != 1 {
+			m.Fatalf("the steps ran %v times, want once each", steps)
+		}
+
+		m.Want(exitOK, m.noticed("--reason rename"))
+		m.ticks(1)
+		m.Want(exitOK, "status billing --check")
+	})
+}
+
 // Until the variable's date, a run stores what earlier releases stored: a cursor with a start that nobody has stated.
 const firstRunAllowed = "SOLOTICK_FIRST_RUN_BY=2001-01-01"
 

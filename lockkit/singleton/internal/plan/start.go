@@ -38,6 +38,12 @@ func (p Plan) UnknownStart() bool {
 	return p.Start != firstrun.Direct && p.lacksStart() && (p.Start != firstrun.Assume || p.isMoved())
 }
 
+// ResumesMovedCursor reports whether the run would continue a tick whose position another job has taken over.
+func (p Plan) ResumesMovedCursor() bool {
+	c, _ := wire.ReadCursor(p.Found) // an invalid cursor fails every run
+	return p.isMoved() && c.Tick.Equal(p.Tick) && !c.UnknownStart
+}
+
 // StartFacts returns what a calendar needs to know of the run.
 func (p Plan) StartFacts() firstrun.Facts {
 	return firstrun.Facts{
