@@ -73,13 +73,18 @@ func (o *Observer) noteLostPause(ctx context.Context, c *check, gone alert.Recor
 	}
 
 	name := successor.job.Spec.Name
-	entries, _ := o.readHistory(ctx, name, []history.Query{{Limit: 100}}) // without the history, the job pages
-	if slices.ContainsFunc(entries, func(e history.Entry) bool { return settlesLostPause(e.Detail) }) {
+	if o.lostPauseSettled(ctx, name) {
 		return ""
 	}
 
 	o.noteReplaced(ctx, name, gone.Job.Name, old.Paused)
 	return successor.job.Name()
+}
+
+// lostPauseSettled applies [settlesLostPause] to a job's newest history. If that is unreadable, the job pages.
+func (o *Observer) lostPauseSettled(ctx context.Context, lock string) bool {
+	entries, _ := o.readHistory(ctx, lock, []history.Query{{Limit: 100}})
+	return slices.ContainsFunc(entries, func(e history.Entry) bool { return settlesLostPause(e.Detail) })
 }
 
 // settlesLostPause reports whether an event shows that an operator has decided whether a renamed job should run.

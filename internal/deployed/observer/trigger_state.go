@@ -169,6 +169,9 @@ func (o *Observer) watch(ctx context.Context, c *check, p *polledJob) (history.W
 		if _, known := c.known[name]; c.known != nil && !known && p.Lock.Moved != nil {
 			stored = history.Watched{} // the job is back, and another job has had its ticks meanwhile
 		}
+		if stored.LostPause != "" && o.lostPauseSettled(ctx, name) { // a command with --table sends no event
+			stored = stored.WithoutLostPause()
+		}
 
 		// The trigger went off just now, unless an earlier check has recorded that.
 		offSince := p.at

@@ -94,6 +94,19 @@ func TestLostPauseDoesNotPageAfterOperatorsDecision(t *testing.T) {
 	}
 }
 
+func TestLostPauseDoesNotPageAfterCopyThroughTable(t *testing.T) {
+	forPausedKinds(t, "", func(m *mover) {
+		old := m.lock().Job
+		m.rename("invoices")
+		m.Pass(20 * time.Minute)
+
+		m.Want(exitOK, "--table solotick progress "+m.lock().Job+" --reason rename --start-from "+old)
+
+		m.ticks(2)
+		m.WantMessages("billing disappeared")
+	})
+}
+
 func TestExpiredPauseIsNotLost(t *testing.T) {
 	forPausedKinds(t, " --for 30m", func(m *mover) {
 		m.rename("invoices")
