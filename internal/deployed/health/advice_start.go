@@ -51,6 +51,12 @@ func (s Start) StepsFrom(old control.State) []Step {
 		text += " Wait until its run has ended."
 	}
 
+	for _, down := range s.Downstream {
+		if !down.Lock.HasStart() && down.Predecessor == nil && down.ownProgress().IsZero() {
+			text += " If " + down.Job.Name() + " is not new, replace its time below with its old job's lock."
+		}
+	}
+
 	return introduce(text+" If "+s.Job.Name()+" replaces that job, continue from there:", s.copyCommands(old))
 }
 

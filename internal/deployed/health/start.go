@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -138,7 +139,8 @@ func (s Start) ownProgress() time.Time {
 	return s.LastCompleted
 }
 
-// accepted returns the time nearest to at that [Start.Check] accepts, once the downstream jobs have a start.
+// accepted returns a time near at that [Start.Check] accepts, once the downstream jobs have a start. It includes the
+// whole of their next intervals.
 func (s Start) accepted(at time.Time) time.Time {
 	if at.Equal(s.ownProgress()) {
 		return at
@@ -195,11 +197,22 @@ func (s Start) Check(at time.Time) error {
 		return err
 	}
 	for _, down := range s.Downstream {
-		if done := down.Lock.Tick; !done.IsZero() && at.After(done) {
-			return fmt.Errorf("%s runs after %s, and its progress ends at %s, so a later start would run it before its data exists", down.Job.Name(), name, exactTime(done))
+		if done := down.Lock.Tick; !done.IsZero() && down.tickAfterUpstream(at).After(done) {
+			return fmt.Errorf("%s runs after %s, and its progress ends at %s, so a later start would run it before its data exists. "+
+				"If %[2]s has done later work elsewhere, the command below would repeat it, so follow https://github.com/solotick/solotick/blob/main/docs/moves.md#start-from-a-time instead",
+				down.Job.Name(), name, exactTime(done))
 		}
 	}
 	return nil
+}
+
+// tickAfterUpstream returns the tick that a downstream job gets once its upstream job has reached a time.
+func (s Start) tickAfterUpstream(at time.Time) time.Time {
+	own, err := schedule.Parse(s.Job.Spec.Schedule, s.Job.Spec.TimeZone)
+	if err != nil { // the job gets every upstream tick
+		return at
+	}
+	return own.Last(at)
 }
 
 // CheckCopy returns an error if a downstream job has no start. Any start of this job would make that job run a tick.

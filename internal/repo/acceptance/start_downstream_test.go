@@ -1,0 +1,110 @@
+package acceptance
+
+// This file checks the start of a job that has a downstream job.
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+const everySixHours = "cron(0 2/6 * * ? *)" // includes Night
+
+// follower returns a mover for a job that runs after another.
+func (m *mover) follower() *mover {
+	return &mover{Installation: m.Installation, kind: m.kind, handled: map[time.Time]int{}}
+}
+
+func (m *mover) deployAfter(name, upstream, schedule string) {
+	m.job = m.Deploy(&simulation.Function{
+		Name: name, Runtime: m.kind.runtime, Spec: fmt.Sprintf(`{"finishWithin":"50m","after":%q}`, upstream), Schedule: schedule,
+		Variables: []string{deployedDefault}, Work: m.handleInterval,
+	})
+}
+
+// runStarts runs the commands of an output that state a start, and have no placeholder.
+func (m *mover) runStarts(output string) {
+	m.Helper()
+	for _, command := range listedCommands(simulation.Output{Stdout: output}) {
+		if strings.Contains(command, "--start-from") && !startPlaceholder.MatchString(command) {
+			m.Want(exitOK, command)
+		}
+	}
+}
+
+// withPipeline runs a test after billing has completed the tick of 04:00. Its downstream job has the start 02:00, and is next due at 08:00.
+func withPipeline(t *testing.T, test func(billing, report *mover)) {
+	t.Helper()
+	withMover(t, movedKinds["long job"], func(m *mover) {
+		report := m.follower()
+		m.deploy("billing")
+		report.deployAfter("report", "billing", everySixHours)
+		m.ticks(1)
+		m.runStarts(m.Shell("why billing").Stdout)
+		m.ticks(2)
+
+		test(m, report)
+
+		m.ticks(4)
+		m.wantRowsOnce(simulation.Night)
+		report.wantRowsOnce(simulation.Night)
+	})
+}
+
+func TestRedeployedPipelineHandlesEveryRowOnce(t *testing.T) {
+	withPipeline(t, func(billing, report *mover) {
+		billing.destroyStack()
+		billing.deploy("billing")
+
+		billing.Want(exitOK, "progress report --start-from 02:00 --reason redeploy")
+		billing.Want(exitOK, "progress billing --start-from 04:00 --reason redeploy")
+	})
+}
+
+// This test follows docs/moves.md#start-from-a-time.
+func TestRedeployedPipelineWithLaggingJobHandlesEveryRowOnce(t *testing.T) {
+	withPipeline(t, func(billing, report *mover) {
+		billing.destroyStack()
+		billing.deploy("billing")
+		report.remove()
+		report.deployAfter("report", "billing", "")
+		billing.Want(exitOK, "progress report --start-from 02:00 --reason redeploy")
+
+		billing.Want(exitCannotRun, "progress billing --start-from 04:00 --reason redeploy", "#start-from-a-time")
+		billing.Want(exitOK, "progress billing --skip --tick 04:00 --reason redeploy")
+		billing.ticks(1)
+		billing.Want(exitOK, "progress report --close --tick 04:00 --reason redeploy")
+
+		wantAbsent(billing.Installation, billing.Shell("why billing").Stdout+billing.Shell("why report").Stdout, "--force")
+	})
+}
+
+func TestRenamedPipelineHandlesEveryRowOnce(t *testing.T) {
+	withPipeline(t, func(billing, report *mover) {
+		report.remove()
+		billing.rename("invoices")
+		report.deployAfter("summary", "invoices", everySixHours)
+		billing.Pass(20 * time.Minute)
+
+		billing.runStarts(billing.Shell("why invoices").Stdout)
+	})
+}
+
+func TestNewDownstreamJobDoesWorkOfItsPausedTicks(t *testing.T) {
+	withMover(t, movedKinds["long job"], func(m *mover) {
+		m.establish()
+		report := m.follower()
+		report.deployAfter("report", "billing", "")
+		m.Want(exitOK, "pause report --reason later")
+		m.ticks(3)
+
+		m.Want(exitOK, "resume report")
+		m.Pass(15 * time.Minute)
+		m.Want(exitOK, report.noticed("--reason new"))
+
+		report.finish(simulation.Night.Add(3 * time.Hour))
+	})
+}
