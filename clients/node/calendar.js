@@ -89,6 +89,7 @@ class Calendar {
         return [this.ended(run).filter((period) => key(period) > after), false];
       },
       key,
+      shared: true, // list rejects partitions with a better error
       handle: (period) => handle(period),
     });
   }

@@ -197,6 +197,9 @@ class FakeRun extends Run {
     if (this.#after === "a commit") throw refused("a loop is not allowed after a commit");
     if (this.#looped) throw refused("a run can have only one loop: do not call it again to retry the code after it");
     if ((start.MaxSkips ?? 0) < 0) throw refused("maxSkips must not be negative");
+    if (start.Start === "items" && this.partitions > 1 && !this.final && start.Partitioned === start.Shared) {
+      throw refused("set either partitioned (the list has one partition's items) or shared (it has all items) in the loop");
+    }
     this.#after = "";
     this.#looped = true;
     const items = start.Tokens ? this.#tokenItems : this.#keyItems;

@@ -27,9 +27,14 @@ export type Loop<T> = {
     handle: (item: T, idempotencyKey: string) => unknown;
     /**
      * means that the list already selects this run's partition, like a Scan
-     * with Segment. Otherwise, the loop handles only the keys that the run owns.
+     * with Segment.
      */
     partitioned?: boolean;
+    /**
+     * means that every partition lists all items, so the loop handles only the keys
+     * that the run owns. With several partitions, set exactly one of partitioned and shared.
+     */
+    shared?: boolean;
     /**
      * consecutive items that may be skipped before the run fails. The default is 5.
      */
@@ -49,6 +54,7 @@ export type Start = {
     MaxSkips?: number;
     Tokens?: boolean;
     Partitioned?: boolean;
+    Shared?: boolean;
 };
 export type Functions = Record<string, (call: any) => Promise<any>>;
 /** @type {{run?: Run}} The FakeRun that is in use. */

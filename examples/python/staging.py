@@ -51,7 +51,8 @@ def stage(run: solotick.Run, db: psycopg.Connection[Any]) -> bool:
             raise solotick.Skip("no price")
         db.execute(STAGE, [run.tick, run.partition, product["id"], product["cents"]])  # an item can repeat after a crash
 
-    return run.items(list_after=list_products, key=lambda product: product["id"], handle=handle)
+    # Every partition lists all products, and handles its share.
+    return run.items(list_after=list_products, shared=True, key=lambda product: product["id"], handle=handle)
 
 
 def publish(run: solotick.Run, db: psycopg.Connection[Any]) -> None:

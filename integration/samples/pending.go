@@ -41,6 +41,7 @@ func sendPending(ctx context.Context, run *solotick.Run, db *sql.DB, send func(c
 	}
 
 	return solotick.Items(ctx, run, solotick.Loop[string]{
+		Shared: true, // with partitions, each lists all rows and handles its share
 		List: func(ctx context.Context, after string) ([]string, bool, error) {
 			// An invalid row stays in its own tick's list, because a broken service can reject every address.
 			var id string // one row at a time, so that its status and expiry are current

@@ -46,8 +46,9 @@ func stagePrices(ctx context.Context, run *solotick.Run, db *sql.DB, source supp
 	}
 
 	return solotick.Items(ctx, run, solotick.Loop[string]{
-		List: source.Products,
-		Key:  func(product string) string { return product },
+		List:   source.Products,
+		Shared: true, // every partition lists all products, and handles its share
+		Key:    func(product string) string { return product },
 		Handle: func(ctx context.Context, product, _ string) error {
 			cents, err := source.Price(ctx, product)
 			if err != nil {

@@ -46,6 +46,7 @@ func (m *mailing) send(ctx context.Context, run *singleton.Run) error {
 			}
 			return m.results[key]
 		},
+		Shared: true,
 	})
 }
 

@@ -40,6 +40,7 @@ func testRerunRetriesSkippedItemOfTickThatCaughtUp(t *testing.T) {
 					}
 					return rejected
 				},
+				Shared: true,
 			})
 		})
 		l.want(exitOK, "run ledger --tick 2026-01-06")

@@ -46,10 +46,15 @@ type Loop[T any] struct {
 	// Partitioned declares that the list has only the items of [Run.Partition], like a Scan with a
 	// Segment. Items then handles every listed item. The list must also use [Run.Partitions], because a
 	// forced rerun usually processes all items as a single partition.
-	//
-	// By default, every partition must list all items, and Items handles those that the run owns;
-	// see [Run.Owns]. A list that selects its partition would then lose most of its items.
 	Partitioned bool
+
+	// Shared declares that every partition lists all items. Items then handles those that the run owns;
+	// see [Run.Owns].
+	//
+	// With several partitions, set exactly one of Partitioned and Shared, or Items fails before it lists
+	// anything. Neither is a safe default: one would repeat items, and the other would lose them. A final
+	// handler needs neither.
+	Shared bool
 
 	// Key returns an item's unique key: a non-empty UTF-8 string. With List, the default MaxCursor
 	// allows 143 bytes. The keys of a final handler must differ from the main handler's keys, because a
@@ -82,6 +87,9 @@ type Loop[T any] struct {
 
 const defaultMaxSkips = 5
 
+// errUndividedList has the spelling of the clients, and fits in the lock item.
+var errUndividedList = errors.New("singleton: set either partitioned (the list has one partition's items) or shared (it has all items) in the loop")
+
 type skipError struct{ cause error }
 
 func (e *skipError) Error() string { return e.cause.Error() }
@@ -107,8 +115,7 @@ func Skip(err error) error {
 //
 // Items stores the interval before the first item, and its position after each item. A crash, a
 // stop or a timeout therefore repeats at most one item, with the same idempotency key. Each item
-// costs one [Run.Checkpoint]. In a partition, Items handles only the items that the run owns,
-// unless the Loop sets Partitioned.
+// costs one [Run.Checkpoint]. In a partition, the Loop must set Partitioned or Shared.
 //
 // Items yields when there is no time for two more items. It fails without handling a list that has
 // an invalid or repeated key. With ListPage, a key on two pages is handled twice, with a warning.
@@ -121,6 +128,10 @@ func runItems[T any](ctx context.Context, run *Run, loop Loop[T]) error {
 	if bothOrNoList || loop.Key == nil || loop.Handle == nil || loop.MaxSkips < 0 {
 		return errors.New("singleton: invalid Loop: Key, Handle and either List or ListPage are required, and MaxSkips must not be negative")
 	}
+	if run.Partitions > 1 && !run.Final && loop.Partitioned == loop.Shared {
+		return errUndividedList
+	}
+
 	l, err := newItemLoop(ctx, run, loop)
 	if err != nil {
 		return err

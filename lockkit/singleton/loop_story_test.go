@@ -154,6 +154,7 @@ func (y *story) items(each time.Duration, keys ...string) singleton.Work {
 			},
 			Key:    func(k string) string { return k },
 			Handle: func(_ context.Context, k, _ string) error { time.Sleep(each); y.do(k); return nil },
+			Shared: true,
 		})
 	}
 }

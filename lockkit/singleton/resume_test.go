@@ -66,6 +66,7 @@ func overKeys(keys []string, handle func(run *singleton.Run, key, idempotencyKey
 			},
 			Key:    func(k string) string { return k },
 			Handle: func(_ context.Context, k, idempotencyKey string) error { return handle(run, k, idempotencyKey) },
+			Shared: true,
 		})
 	}
 }

@@ -78,7 +78,7 @@ class Calendar:
                 )
             return [period for period in self.ended(run) if key(period) > after], False
 
-        return run.items(list_after, key, lambda period, _: handle(period))
+        return run.items(list_after, key, lambda period, _: handle(period), shared=True)  # list_after rejects partitions with a better error
 
     def ended(self, run: Run) -> list[Period]:
         """Returns the periods with run.since < end <= run.tick, oldest first, and none before first.

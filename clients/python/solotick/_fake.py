@@ -191,6 +191,8 @@ class FakeRun(Run):
             raise _refused("a run can have only one loop: do not call it again to retry the code after it")
         if start.get("MaxSkips", 0) < 0:
             raise _refused("max_skips must not be negative")
+        if start["Start"] == "items" and self.partitions > 1 and not self.final and start["Partitioned"] == start["Shared"]:
+            raise _refused("set either partitioned (the list has one partition's items) or shared (it has all items) in the loop")
         self._after = ""
         self._looped = True
         items = self._token_items if start.get("Tokens") else self._key_items

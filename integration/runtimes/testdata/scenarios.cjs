@@ -71,8 +71,6 @@ async function accepts(run) {
   return results;
 }
 
-const segment = (run, options) => run.partition >= 0 && items(run, { listPage, ...options });
-
 async function info(run) {
   await run.count("orders", 7);
   await run.checkpoint("é", [add("a")]);
@@ -120,8 +118,9 @@ const scenarios = {
   info, owns, items, accepts,
   "pages": (run) => run.pages(page),
   "tokens": (run) => items(run, { listPage }),
-  "segment": (run) => segment(run, { partitioned: true }),
-  "unmarked segment": segment,
+  "segment": (run) => items(run, { listPage, partitioned: true }),
+  "shared": (run) => items(run, { listPage, shared: true }),
+  "shared segment": (run) => items(run, { listPage, partitioned: true, shared: true }),
   "waiting page": waitingPage,
   "waiting list": waitingList,
   "shrinking list": shrinkingList,

@@ -103,10 +103,6 @@ def accepts(run):
     return results
 
 
-def segment(run, **options):
-    return run.partition >= 0 and items(run, list_page=list_page, **options)
-
-
 def info(run):
     run.count("orders", 7)
     run.checkpoint("é", [add("a")])
@@ -181,8 +177,9 @@ SCENARIOS = {
     "pages": lambda run: run.pages(page),
     "items": items,
     "tokens": lambda run: items(run, list_page=list_page),
-    "segment": lambda run: segment(run, partitioned=True),
-    "unmarked segment": segment,
+    "segment": lambda run: items(run, list_page=list_page, partitioned=True),
+    "shared": lambda run: items(run, list_page=list_page, shared=True),
+    "shared segment": lambda run: items(run, list_page=list_page, partitioned=True, shared=True),
     "waiting page": waiting_page,
     "waiting list": waiting_list,
     "shrinking list": shrinking_list,

@@ -96,6 +96,7 @@ func (m *mailServer) work(ctx context.Context, run *singleton.Run) error {
 			}
 			return sleep(ctx, time.Second)
 		},
+		Shared: true,
 	})
 }
 

@@ -200,6 +200,7 @@ func (a *attempt) loop(ctx context.Context) error {
 			}
 			return err
 		},
+		Shared: true,
 	})
 }
 

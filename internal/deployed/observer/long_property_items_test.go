@@ -77,6 +77,7 @@ func (r *trial) loopOverItems(ctx context.Context, run *singleton.Run) error {
 			return r.misbehave(ctx, run) // between the effect and its checkpoint
 		},
 		MaxSkips: 1000,
+		Shared:   true,
 	})
 	if err == nil {
 		pass()

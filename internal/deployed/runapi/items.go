@@ -19,7 +19,7 @@ type listedItem struct {
 func (s *activeRun) items(ask askFunc, start loopRequest) error {
 	client := itemClient{ask}
 	loop := singleton.Loop[listedItem]{
-		MaxSkips: start.MaxSkips, Partitioned: start.Partitioned,
+		MaxSkips: start.MaxSkips, Partitioned: start.Partitioned, Shared: start.Shared,
 		Key: func(it listedItem) string { return it.key }, Handle: client.handle,
 	}
 	if start.Tokens {

@@ -26,6 +26,7 @@ type loopRequest struct {
 	MaxSkips    int
 	Tokens      bool
 	Partitioned bool
+	Shared      bool
 
 	Step int // the call that this request answers
 
@@ -106,8 +107,8 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 	case l.resume != nil:
 		l.retried = true
 		return s.secondLoop()
-	case in.Start == "pages" && (in.Tokens || in.Partitioned):
-		return nil, invalid("Tokens and Partitioned are valid only in a loop over items")
+	case in.Start == "pages" && (in.Tokens || in.Partitioned || in.Shared):
+		return nil, invalid("Tokens, Partitioned and Shared are valid only in a loop over items")
 	case in.Start == "pages":
 		l.start(s.pages)
 	case in.Start == "items":

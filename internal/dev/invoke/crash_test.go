@@ -60,6 +60,7 @@ func listWork(ctx context.Context, run *solotick.Run, kind string) error {
 		},
 		Key:    func(key string) string { return key },
 		Handle: func(context.Context, string, string) error { return os.RemoveAll(os.Getenv("INPUT")) },
+		Shared: true,
 	})
 }
 

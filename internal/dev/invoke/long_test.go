@@ -32,12 +32,14 @@ func longWork(ctx context.Context, run *solotick.Run, mode string) error {
 			List:   func(context.Context, string) ([]string, bool, error) { return []string{"a"}, false, nil },
 			Key:    func(key string) string { return key },
 			Handle: func(context.Context, string, string) error { return solotick.RetryAfter(time.Hour) },
+			Shared: true,
 		})
 	case mode == "skipping":
 		return solotick.Items(ctx, run, solotick.Loop[string]{
 			List:   func(context.Context, string) ([]string, bool, error) { return []string{"a"}, false, nil },
 			Key:    func(key string) string { return key },
 			Handle: func(context.Context, string, string) error { return solotick.Skip(errors.New("no mailbox")) },
+			Shared: true,
 		})
 	case mode == "endless":
 		time.Sleep(50 * time.Millisecond) // without a pause, the runs would occupy a CPU

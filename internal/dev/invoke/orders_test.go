@@ -156,6 +156,7 @@ func (j ordersJob) mail(ctx context.Context, run *solotick.Run) error {
 			return skus, "", err
 		},
 		Partitioned: j.has("partitioned"),
+		Shared:      !j.has("partitioned"),
 		Key:         func(sku string) string { return sku },
 		Handle:      func(context.Context, string, string) error { return nil },
 	})

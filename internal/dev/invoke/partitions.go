@@ -112,7 +112,7 @@ func (c comparison) String() string {
 			unit, all, one = "checkpoints", c.all.checkpoints, c.one.checkpoints
 		}
 		return fmt.Sprintf("Warning: %d partitions did less work than one partition (%s: %d instead of %d). "+
-			"Do not filter a Scan segment with `owns`, and set `partitioned` if you pass a segment to `items`.", c.partitions, unit, all, one)
+			"Do not filter a Scan segment with `owns`, and set `partitioned` instead of `shared` if you pass a segment to `items`.", c.partitions, unit, all, one)
 	case c.repeatsWork():
 		return fmt.Sprintf("Warning: %d partitions made more writes than one partition (%d instead of %d), and left different data: %s. "+
 			"Unless these items count pages or partitions, check that the partitions together process each row exactly once.",

@@ -117,6 +117,7 @@ func TestForcedRunAnnouncesOriginalInterval(t *testing.T) {
 					}
 					return nil
 				},
+				Shared: true,
 			})
 		}
 	}

@@ -63,6 +63,7 @@ func (u *userData) handleInterval(ctx context.Context, run *singleton.Run) error
 			rows := rowsOf(u.dues(runtest.Since(run), run.Tick)...)
 			return slices.DeleteFunc(rows, func(row string) bool { return row <= after }), false, nil
 		},
+		Shared: true,
 	})
 }
 

@@ -110,6 +110,7 @@ func (m *mover) handleItems(ctx context.Context, run *singleton.Run) error {
 			m.handle(row)
 			return nil
 		},
+		Shared: true,
 	})
 }
 

@@ -72,6 +72,7 @@ func (m *mailing) work(ctx context.Context, run *singleton.Run) error {
 			})
 			return err
 		},
+		Shared: true,
 	})
 }
 

@@ -152,6 +152,7 @@ func deployList(s *simulation.Installation, each time.Duration, list func(token 
 				handled = append(handled, user)
 				return nil
 			},
+			Shared: true,
 		})
 	}
 	return s.Deploy(f), &handled

@@ -80,7 +80,7 @@ func deployRowStory(s *simulation.Installation, p rowPlan, reject func(row int) 
 	s.Logf("%+v", p)
 	y := &rowStory{rowPlan: p, reject: reject, left: map[int]bool{}, canceled: map[int]bool{}, tries: map[int]int{}, sent: map[int]int{}}
 
-	loop := singleton.Loop[int]{List: y.list, Key: y.key, Handle: y.handle}
+	loop := singleton.Loop[int]{List: y.list, Key: y.key, Handle: y.handle, Shared: true}
 	if p.Tokens {
 		loop.List = nil
 		loop.ListPage = y.scan

@@ -31,7 +31,7 @@ func deployPendingRows(s *simulation.Installation, spec string, answer func(key 
 		rows.pending = append(rows.pending, fmt.Sprintf("%02d", i))
 	}
 
-	loop := singleton.Loop[string]{List: rows.list, Key: func(key string) string { return key }, Handle: rows.handle}
+	loop := singleton.Loop[string]{List: rows.list, Key: func(key string) string { return key }, Handle: rows.handle, Shared: true}
 	work := func(ctx context.Context, run *singleton.Run) error { return singleton.Items(ctx, run, loop) }
 	s.Deploy(&simulation.Function{Name: "mail", Schedule: simulation.Nightly, Spec: spec, Runtime: simulation.GoStart, Work: work})
 	return rows

@@ -200,6 +200,7 @@ func (j *stagingJob) fill(ctx context.Context, run *singleton.Run) error {
 	loop := singleton.Loop[string]{
 		Key:    func(row string) string { return row },
 		Handle: func(ctx context.Context, row, key string) error { return j.stage(ctx, run, row, key) },
+		Shared: true,
 	}
 	if j.loop == loopOverKeys {
 		loop.List = func(_ context.Context, after string) ([]string, bool, error) {

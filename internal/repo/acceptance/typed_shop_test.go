@@ -82,6 +82,7 @@ func (s *dailyShop) bill(ctx context.Context, run *singleton.Run) error {
 			}
 			return s.failure
 		},
+		Shared: true,
 	})
 }
 

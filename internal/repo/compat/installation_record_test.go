@@ -114,6 +114,7 @@ func exportHandler(f *simulation.Function, handled func(item string)) singleton.
 				handled(item)
 				return nil
 			},
+			Shared: true,
 		})
 	}
 }

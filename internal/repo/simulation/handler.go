@@ -118,7 +118,7 @@ func (c call) loop(ctx context.Context, run *singleton.Run) error {
 		since = c.due().Add(-time.Second)
 	}
 	err := singleton.Items(ctx, run, singleton.Loop[effect]{
-		Key: effect.key, Handle: c.handleItem, MaxSkips: 1000,
+		Key: effect.key, Handle: c.handleItem, MaxSkips: 1000, Shared: true,
 		List: func(_ context.Context, after string) ([]effect, bool, error) {
 			all := c.itemsBetween(since, run.Tick)
 			return slices.DeleteFunc(all, func(e effect) bool { return e.key() <= after }), false, nil

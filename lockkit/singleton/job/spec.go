@@ -212,8 +212,8 @@ type Spec struct {
 	// separate lock and cursor. It requires FinishWithin. A new value applies from the next tick.
 	//
 	// The handler must select its partition's share of the work, with either a Scan's Segment or
-	// Run.Owns. Otherwise every partition does all the work. Only Items divides its list for you;
-	// if that list is already a segment, set Loop.Partitioned.
+	// Run.Owns. Otherwise every partition does all the work. Items divides its list for you if you set
+	// Loop.Shared. If that list is already a segment, set Loop.Partitioned instead.
 	//
 	// The default is no partitions.
 	Partitions int `json:",omitempty"`

@@ -105,6 +105,7 @@ func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(cont
 
 	return singleton.Items(ctx, run, singleton.Loop[Period]{
 		List:   list,
+		Shared: true, // list rejects partitions with a better error
 		Key:    key,
 		Handle: func(ctx context.Context, p Period, _ string) error { return handle(ctx, p) },
 	})

@@ -69,6 +69,7 @@ func (m *mailer) work(ctx context.Context, run *singleton.Run) error {
 			m.sent[key] = append(m.sent[key], idempotencyKey)
 			return nil
 		},
+		Shared: true,
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,4 +63,28 @@ func TestCrashEverywhereCrashesBetweenEffectAndCheckpoint(t *testing.T) {
 		}
 		return nil
 	}, setup)
+}
+
+func TestPartitionedLoopRequiresSharedOrPartitioned(t *testing.T) {
+	spec := export
+	spec.Partitions = 2
+	errChecked := errors.New("stop before the cases with faults, which are slow")
+
+	for shared, want := range map[bool]string{true: errChecked.Error(), false: "either partitioned"} {
+		program := func(*singletontest.Process) singleton.Work {
+			return func(ctx context.Context, run *singleton.Run) error {
+				return singleton.Items(ctx, run, singleton.Loop[string]{
+					Shared:   shared,
+					ListPage: func(context.Context, string) ([]string, string, error) { return []string{"a", "b"}, "", nil },
+					Key:      func(key string) string { return key },
+					Handle:   func(context.Context, string, string) error { return nil },
+				})
+			}
+		}
+
+		_, err := singletontest.Enumerate(t, spec, program, func(*singletontest.World) error { return errChecked })
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Shared %t: got %v, want %q", shared, err, want)
+		}
+	}
 }
