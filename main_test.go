@@ -41,6 +41,7 @@ var mains = map[string]func(){
 		solotick.Start(stockCount, func(context.Context, *solotick.Run) error { return nil })
 	},
 	"wrapped":         wrappedMain,
+	"catch-all":       catchAllMain,
 	"with partitions": partitionedMain,
 	"with a table": func() {
 		c := counter{db: solotick.DynamoDB(), stock: solotick.Table("STOCK_TABLE", "with the stock")}

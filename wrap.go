@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/statuscode"
 	"github.com/solotick/solotick/internal/deployed/adopt"
 	"github.com/solotick/solotick/internal/deployed/middleware"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -28,6 +29,9 @@ import (
 // errors. Each rule or schedule has a separate lock, and a completed tick does not run again.
 // Other events, such as HTTP requests, pass through without a lock. The [guarantees page] has
 // the rules for triggers, lock names and outcomes, which Wrap shares with the wrapper.
+//
+// A response whose JSON has a top-level statusCode from 500 to 599 fails the run. Lambda still
+// receives that response, so it does not retry the event.
 //
 // Settings come from SOLOTICK_SPEC, which must have no name. Set it to at least {}, so that the
 // observer from `solotick install` finds the function. If the settings are invalid, events with a
@@ -143,7 +147,10 @@ func (w wrapped) serve(ctx context.Context, payload []byte, handler middleware.C
 		if response, failure = handler(context.WithValue(ctx, runKey{}, run), d.For(run)); failure == nil {
 			response, failure = middleware.Drain(response)
 		}
-		return failure
+		if failure != nil {
+			return failure
+		}
+		return statuscode.Check(middleware.Encode(response))
 	})
 
 	if called && adopt.HandlerReplies(res, err, failure != nil) {

@@ -123,6 +123,19 @@ func (d decoding) call(ctx context.Context, handler reflect.Value, payload []byt
 	return response, err
 }
 
+// Encode returns the bytes of a response from [Drain], or nil if Lambda cannot encode the response.
+func Encode(response any) []byte {
+	switch response := response.(type) {
+	case []byte:
+		return response
+	case *buffered:
+		return response.body.Bytes()
+	default:
+		text, _ := json.Marshal(response) // Lambda reports the error
+		return text
+	}
+}
+
 // Drain reads and closes a response that Lambda would stream, and returns a response with the same
 // bytes and content type. It returns any other response unchanged.
 func Drain(response any) (any, error) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/statuscode"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -334,7 +335,7 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 		case result.Run.Outcome == string(singleton.OutOfTime) && retries > 0:
 			retries--
 			deadline = time.Now().Add(takeoverLimit)
-		case !crashes, time.Now().After(deadline), result.FunctionError != "" && result.FunctionError != lambda.ErrorExit:
+		case !crashes, time.Now().After(deadline), result.Failed() && result.FunctionError != lambda.ErrorExit:
 			return result.Result, nil
 		}
 	}
@@ -344,7 +345,7 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 // outcome counts as complete.
 func (o Options) completed(r lambda.Result) bool {
 	if o.Functions[0].Adopted() != nil { // the wrapper returns the handler's response, which has no outcome
-		return r.FunctionError == ""
+		return r.FunctionError == "" && statuscode.Check(r.Payload) == nil
 	}
 	return r.FunctionError == "" && slices.Contains([]singleton.Outcome{"", singleton.Completed, singleton.Duplicate}, outcomeOf(r))
 }

@@ -84,7 +84,7 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 			fmt.Fprintf(o.Log, "The tick did not complete within the FinishWithin limit of %s.\n", spec.FinishWithin)
 			return false, printErr
 		}
-		return result.FunctionError == "", printErr
+		return !result.Failed(), printErr
 	})
 }
 

@@ -110,6 +110,11 @@ func (c *chain) invoke(ctx context.Context, input []byte) (r Invocation) {
 	return r
 }
 
+// Failed reports whether the invocation or its run failed. Lambda sees no failure if the handler returns a server error.
+func (i Invocation) Failed() bool {
+	return i.FunctionError != "" || i.Run.Outcome == string(singleton.Failed)
+}
+
 // record notes the result of an invocation and returns it, unless it failed and must not be continued.
 func (c *chain) record(result Invocation) (singleton.Result, error) {
 	if result.err != nil {
@@ -128,7 +133,7 @@ func (c *chain) record(result Invocation) (singleton.Result, error) {
 		r = logged.Result
 	}
 
-	replacesCompletion := result.FunctionError != "" || r.Outcome == singleton.Completed
+	replacesCompletion := result.Failed() || r.Outcome == singleton.Completed
 	if !c.failed && (!c.completed || replacesCompletion) {
 		c.result = result
 	}
@@ -138,7 +143,7 @@ func (c *chain) record(result Invocation) (singleton.Result, error) {
 		c.Crashes--
 		c.recovering = true
 		r = singleton.Result{}
-	case result.FunctionError != "":
+	case result.Failed():
 		c.failed = true
 		r = singleton.Result{}
 	case r.Outcome == singleton.Completed:

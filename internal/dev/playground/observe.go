@@ -53,7 +53,7 @@ func (p *Playground) observeLambda(e lambda.Event) {
 	}
 	if e.Kind == lambda.EventEnded && !dates && !p.Board.IsOnTour(run.Job) { // simulations and tours report their own results
 		p.observeStart(run)
-		p.observeEnd(run, e.Result.FunctionError != "")
+		p.observeEnd(run, Invocation{Result: *e.Result, Run: run}.Failed())
 	}
 	if p.options.OnLambdaEvent != nil {
 		p.options.OnLambdaEvent(e)

@@ -1,0 +1,33 @@
+// Package statuscode recognizes a handler that reports its failure in its response, as a catch-all does
+// with {"statusCode": 500}. Lambda counts such an invocation as a success.
+package statuscode
+
+import (
+	"encoding/json"
+	"fmt"
+)
+
+// ServerError reports a response with a server error. It omits the response's body, which can hold secrets.
+//
+// The runner treats it as the handler's error only if the run would otherwise complete. A catch-all also
+// turns a yield, a timeout and a loop's error into such a response, and those say more.
+type ServerError struct{ Code int }
+
+func (e *ServerError) Error() string {
+	return fmt.Sprintf("the handler returned statusCode %d; the function's log may have the cause", e.Code)
+}
+
+// Check returns a [ServerError] if a response is a JSON object whose statusCode is from 500 to 599. As in
+// API Gateway, the code can be a string.
+func Check(response []byte) error {
+	var fields map[string]json.RawMessage // a struct would ignore the name's case
+	_ = json.Unmarshal(response, &fields) // a response can be any value
+
+	var number json.Number
+	_ = json.Unmarshal(fields["statusCode"], &number) // so can the field
+
+	if code, _ := number.Float64(); code >= 500 && code < 600 {
+		return &ServerError{int(code)}
+	}
+	return nil
+}
