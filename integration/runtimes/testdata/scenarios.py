@@ -103,6 +103,30 @@ def accepts(run):
     return results
 
 
+class Rows:
+    """Imitates PynamoDB's ResultIterator, which sets its token as the rows are read."""
+
+    def __init__(self, start):
+        self.last_evaluated_key = start
+
+    def __iter__(self):
+        rows, self.last_evaluated_key = list_page(self.last_evaluated_key)
+        yield from rows
+
+
+def pynamodb(run, read):
+    def list_rows(token):
+        rows = Rows(token)
+        return read(rows), rows.last_evaluated_key
+
+    return items(run, list_page=list_rows)
+
+
+def generated_page(token):
+    rows, following = list_page(token)
+    return (row for row in rows), following
+
+
 def info(run):
     run.count("orders", 7)
     run.checkpoint("é", [add("a")])
@@ -180,6 +204,9 @@ SCENARIOS = {
     "segment": lambda run: items(run, list_page=list_page, partitioned=True),
     "shared": lambda run: items(run, list_page=list_page, shared=True),
     "shared segment": lambda run: items(run, list_page=list_page, partitioned=True, shared=True),
+    "early token": lambda run: pynamodb(run, lambda rows: rows),
+    "late token": lambda run: pynamodb(run, list),
+    "generator": lambda run: items(run, list_page=generated_page),
     "waiting page": waiting_page,
     "waiting list": waiting_list,
     "shrinking list": shrinking_list,
