@@ -185,6 +185,21 @@ func TestAlertAfterDelaysPageOfWaitingJob(t *testing.T) {
 	}
 }
 
+func TestStartDoesNotMakeAlertAfterPageEarly(t *testing.T) {
+	start := simulation.Night.Add(-simulation.Day) // the first tick then takes minutes, and a check finds it running
+	kind := movedKind{runtime: simulation.Layer, spec: longMoved, work: (*mover).handleItems}
+	withMover(t, kind, func(m *mover) {
+		m.Checks = simulation.FullChecks
+		m.deploy("billing", deployedDefault, "SOLOTICK_ALERT_AFTER=10m")
+		m.Until(simulation.Night.Add(29 * time.Minute))
+
+		m.Want(exitOK, "progress billing --reason new --start-from "+utcText(start))
+
+		m.finish(start)
+		wantPages(m.Installation, 0)
+	})
+}
+
 func TestNewJobDoesWorkOfItsPausedTicks(t *testing.T) {
 	forWaitingKinds(t, func(m *mover) {
 		m.deploy("billing")

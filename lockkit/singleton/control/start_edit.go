@@ -116,6 +116,9 @@ func (s State) startEdit(at time.Time) edit {
 		remove:  []string{lockkit.AttrStart, wire.AttrNoStart, wire.AttrMoved},
 		applied: func(s State) bool { return s.HasStart() && s.Tick.Equal(at) },
 	}
+	if first := s.NoStart.First; !first.IsZero() && !at.Equal(s.Tick) { // until a tick completes, the wait explains its delay
+		e.set[wire.AttrNoStart] = wire.StartWait{First: first}.Value()
+	}
 	for _, p := range s.Partitions { // the next writer of a key may be another partition
 		e.minToken = max(e.minToken, p.State.Token)
 	}
