@@ -1,5 +1,5 @@
 export { FakeRun };
-import { encode, override, Run } from "./run.js";
+import { override, Run } from "./run.js";
 import type { Functions, Info, Start } from "./run.js";
 import type { Write } from "./writes.js";
 /**

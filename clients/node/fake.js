@@ -3,7 +3,8 @@
 
 const { warnIfResultDropped } = require("./dropped.js");
 const { RunError } = require("./errors.js");
-const { encode, override, Run } = require("./run.js");
+const { encode } = require("./request.js");
+const { override, Run } = require("./run.js");
 const { problems, show } = require("./writes.js");
 
 /** @import { Functions, Info, Start } from "./run.js" */

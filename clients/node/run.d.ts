@@ -1,5 +1,4 @@
 export { current };
-export { encode };
 export { override };
 export { Run };
 import type { Write } from "./writes.js";
@@ -64,7 +63,7 @@ declare const override: {
 /**
  * Returns the run in progress. Call it in the handler, once for each invocation. It throws a RunError
  * with the code NoRun if the invocation holds no lock, as in an HTTP request.
- * After it has returned a newer run, an earlier run's commit, checkpoint and loops throw that error too.
+ * After a run has ended, its commit, checkpoint and loops throw that error too.
  * @returns {Promise<Run>}
  */
 declare function current(): Promise<Run>;
@@ -154,7 +153,7 @@ declare class Run {
      */
     items<T>(loop: Loop<T>): Promise<boolean>;
     /**
-     * Answers the wrapper's calls. After an error, the loop stays unfinished, which fails the run.
+     * Runs a loop.
      * @protected
      * @param {Start} start
      * @param {Functions} functions
@@ -169,5 +168,3 @@ declare class Run {
      */
     protected send(route: string, body: any): Promise<any>;
 }
-/** @param {object} body */
-declare function encode(body: object): string;

@@ -69,7 +69,7 @@ func (j *clientJob) listPeriods(c startCase) (out string, asked time.Time, failu
 	j.must(err)
 
 	info, err := json.Marshal(map[string]any{
-		"tick": c.Tick, "since": c.Since, "cursor": nil, "token": 1, "start": c.Start, "fresh": c.Fresh, "whole_rerun": c.WholeRerun,
+		"id": "a", "tick": c.Tick, "since": c.Since, "cursor": nil, "token": 1, "start": c.Start, "fresh": c.Fresh, "whole_rerun": c.WholeRerun,
 		"pipe": map[string]any{"fd": 3, "path": "", "inode": strconv.FormatUint(stat.Sys().(*syscall.Stat_t).Ino, 10)},
 	})
 	j.must(err)

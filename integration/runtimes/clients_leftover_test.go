@@ -3,15 +3,8 @@
 package runtimes
 
 import (
-	"context"
-	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
-	"os/exec"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,7 +26,7 @@ func (j *clientJob) deployLeftover(handler string, env ...string) *wrappertest.F
 	return f
 }
 
-// The failed run's task writes the item a. The next run writes b and c, through two Run objects.
+// The failed run's task writes the item a. The next run writes b and c, through two calls of current().
 func TestLeftoverTaskLeavesNextTickItsWork(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ task, combinator, result string }{
@@ -62,104 +55,38 @@ func TestLeftoverTaskLeavesNextTickItsWork(t *testing.T) {
 	}
 }
 
-func TestCachedRunCommitsEveryTick(t *testing.T) {
+// The handler catches every error.
+func TestCachedRunFailsNextTick(t *testing.T) {
 	t.Parallel()
 	forEachClient(t, func(j *clientJob) {
 		f := j.deployLeftover("cached")
 		f.MustSucceed(tick(1, ""), singleton.Completed)
-		f.MustSucceed(tick(2, ""), singleton.Completed)
+		f.MustFail(tick(2, ""), "OutcomeError", "call current() in each invocation")
 
-		if got := j.written(); got != "200000" {
-			j.Errorf("wrote %s, want 200000", got)
+		if got := j.written(); got != "100000" {
+			j.Errorf("wrote %s, want 100000", got)
 		}
 	})
 }
 
-// These scripts call current() twice, and let the first response arrive last. They print the older run's error.
-const (
-	overtakenPython = `import os, solotick
-from concurrent.futures import ThreadPoolExecutor
-from urllib.request import urlopen
-
-pool = ThreadPoolExecutor()
-pending = pool.submit(solotick.current)
-urlopen(os.environ["SOLOTICK_RUN"] + "/step")
-newer = solotick.current()
-urlopen(os.environ["SOLOTICK_RUN"] + "/step")
-older = pending.result()
-
-newer.commit()
-print(pool.submit(older.commit).exception().code)`
-
-	overtakenNode = `const { current } = require("solotick");
-(async () => {
-  const pending = current();
-  await fetch(process.env.SOLOTICK_RUN + "/step");
-  const newer = await current();
-  await fetch(process.env.SOLOTICK_RUN + "/step");
-  const older = await pending;
-
-  await newer.commit();
-  await older.commit().catch((error) => console.log(error.code));
-})();`
-)
-
-func runInfo(lock string, token, hour int) string {
-	const info = `{"tick": "2026-12-01T%02d:00:00Z", "since": null, "cursor": null, "token": %d, "held": {"ConditionCheck": {"Key": {"pk": {"S": %q}}}}}`
-	return fmt.Sprintf(info, hour, token, lock)
-}
-
-// overtakingWrapper holds its first response to /run during two requests for /step.
-func overtakingWrapper(first, next string) http.HandlerFunc {
-	var called atomic.Bool
-	step := make(chan struct{})
-
-	return func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.URL.Path == "/step":
-			select {
-			case step <- struct{}{}:
-			case <-r.Context().Done():
-			}
-		case r.URL.Path != "/run":
-			io.WriteString(w, "{}")
-		case called.Swap(true):
-			io.WriteString(w, next)
-		default:
-			for range 2 {
-				select {
-				case <-step:
-				case <-r.Context().Done():
-				}
-			}
-			io.WriteString(w, first)
-		}
-	}
-}
-
-func TestClientOrdersRunsByTheirRequests(t *testing.T) {
+// AWS's runtime client sends the handler's response before the call's request.
+func TestUnawaitedCallFailsRun(t *testing.T) {
 	t.Parallel()
-	forEachClient(t, func(j *clientJob) {
-		for name, next := range map[string]string{
-			"lower token":            runInfo("b", 4, 1),
-			"same token":             runInfo("b", 5, 1),
-			"higher token":           runInfo("b", 6, 1),
-			"next tick of one lease": runInfo("a", 5, 2),
-		} {
-			wrapper := httptest.NewServer(overtakingWrapper(runInfo("a", 5, 1), next))
-			j.Cleanup(wrapper.Close)
+	for _, call := range []string{"commit", "checkpoint", "pages", "items"} {
+		t.Run(call, func(t *testing.T) {
+			t.Parallel()
+			const noTmp = "TMPDIR=/nonexistent"
 
-			// If the script's first request fails, nothing responds to its /step.
-			ctx, cancel := context.WithTimeout(j.Context(), time.Minute)
-			j.Cleanup(cancel)
-
-			cmd := exec.CommandContext(ctx, j.language.interpreter, j.pick("-c", "-e"), j.pick(overtakenPython, overtakenNode))
-			cmd.Env = append([]string{"SOLOTICK_RUN=" + wrapper.URL}, j.layer...)
-			if out, err := cmd.CombinedOutput(); err != nil || string(out) != "NoRun\n" {
-				j.Errorf("%s: got %q (%v), want NoRun", name, out, err)
+			j := newClientJob(t, sdks(t)[1])
+			res := j.deployLeftover("unawaited", noTmp).Invoke(tick(1, call))
+			committed := call == "commit" && j.written() == "100000" // on a busy machine, the request can win
+			if !committed && !strings.Contains(res.ErrorMessage, "await the") {
+				t.Errorf("got %s, want a failure", res.Payload)
 			}
-		}
-	})
+
+			j.deployLeftover("awaited", noTmp).MustSucceed(tick(1, call), singleton.Completed)
+		})
+	}
 }
 
 func TestConcurrentExampleFailsAfterEveryTask(t *testing.T) {

@@ -156,7 +156,7 @@ func TestClientDiesIfPipeIsUnreachable(t *testing.T) {
 		other, err := os.CreateTemp(j.TempDir(), "")
 		j.must(err)
 		defer other.Close()
-		const info = `{"tick": "2026-12-01T02:00:00Z", "since": null, "cursor": null, "token": 1, "start": "unknown", "pipe": {"fd": 3, "path": "/nonexistent", "inode": "1"}}`
+		const info = `{"id": "a", "tick": "2026-12-01T02:00:00Z", "since": null, "cursor": null, "token": 1, "start": "unknown", "pipe": {"fd": 3, "path": "/nonexistent", "inode": "1"}}`
 
 		out, err := j.callWithInfo(info, j.pick(
 			"import solotick\ntry: solotick.current().since\nexcept BaseException: pass",

@@ -61,5 +61,25 @@ exports.handler = async (event) => {
 
 exports.cached = async () => {
   cachedRun ??= await current();
-  await cachedRun.commit(add("a"));
+  await cachedRun.commit(add("a")).catch(console.error);
+};
+
+/** @type {Record<string, (run: Run) => Promise<unknown>>} */
+const calls = {
+  commit: (run) => run.commit(add("a")),
+  checkpoint: (run) => run.checkpoint("half", add("a")),
+  pages: (run) => run.pages(() => [add("a"), null]),
+  items: (run) => run.items({ list: () => [["a"], false], key: String, handle() {} }),
+};
+
+/** @param {{do: string}} event names a call */
+exports.unawaited = async (event) => {
+  calls[event.do](await current()).catch(console.error);
+};
+
+/** @param {{do: string}} event names a call */
+exports.awaited = async (event) => {
+  const run = await current();
+  await calls[event.do](run);
+  run.count("late").catch(console.error); // a count needs no await
 };

@@ -4,6 +4,7 @@ import functools
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 
 import solotick
 
@@ -56,4 +57,5 @@ def handler(event: dict[str, str], context: object) -> str:
 
 
 def cached(event: object, context: object) -> None:
-    cached_run().commit(add("a"))
+    with suppress(Exception):
+        cached_run().commit(add("a"))

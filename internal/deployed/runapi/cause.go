@@ -40,7 +40,12 @@ func (e *abandonedError) Unwrap() error { return e.error }
 // RunError returns the error of a run, given the handler's error and the result of ending the run's
 // requests. If the handler failed with the exception of a loop's function, RunError adds its causes.
 // It also adds the exception if a retry wrapper has replaced it, as tenacity does with its RetryError.
+// If the client has ended its process, the client's reason replaces the exit status.
 func RunError(handler, requests error) error {
+	if exit, is := errors.AsType[*exitError](requests); is {
+		return exit
+	}
+
 	abandoned, is := errors.AsType[*abandonedError](requests)
 	if handler == nil || !is {
 		return cmp.Or(handler, requests)

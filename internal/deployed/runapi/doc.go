@@ -17,6 +17,14 @@
 // does a request for an unknown route, a loop that fails or does not end, and a second loop. A
 // finished loop does not complete the tick: the handler's success or a commit does.
 //
+// # Ended runs and calls in flight
+//
+// GET /run returns an ID, which the clients send in the header Solotick-Run. The server rejects a commit,
+// checkpoint or loop with another ID. If the handler has made no other request, that also fails the run.
+//
+// A Node.js runtime sends the handler's response before a request that the handler did not await. That client
+// therefore announces each call in the pipe, and the run fails if a call has not ended.
+//
 // # Unknown starts
 //
 // GET /run asks for the run's interval, like [singleton.Run.Interval], unless it has ?since=optional.

@@ -10,6 +10,7 @@ import (
 
 // runInfo is the response to GET /run. Absent values are null.
 type runInfo struct {
+	ID         string     `json:"id"` // the value for [runHeader]
 	Tick       *time.Time `json:"tick"`
 	Since      *time.Time `json:"since"`
 	Cursor     *string    `json:"cursor"`
@@ -91,6 +92,7 @@ func (s *activeRun) info(since string, pipe *pipeAddress) (*runInfo, error) {
 	}
 
 	info := newRunInfo(s.run)
+	info.ID = s.id
 	info.Pipe = pipe
 	if !s.loop.failed.Load() || info.Tick == nil { // a run without a tick stores no cursor
 		return info, nil

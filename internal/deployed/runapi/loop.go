@@ -137,7 +137,7 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 
 // leave records the client's exception. The exception can also follow the client's answer to the call, if
 // the answer's writes were rejected, or if the handler's own timeout interrupted the request.
-// It ignores any other step, so that the leftover loop of an earlier run does not fail this run.
+// It ignores any other step.
 func (l *loop) leave(in loopRequest) {
 	l.turn.Lock()
 	defer l.turn.Unlock()

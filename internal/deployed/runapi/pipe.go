@@ -22,14 +22,27 @@ type pipeAddress struct {
 
 // notice is a line in the pipe. It must have at most 512 bytes, so that concurrent writes do not mix.
 type notice struct {
-	// Event is "NoStart" if the handler has asked for an unknown start, and "AssumedStart" if it has read an
-	// assumed start. Any other notice fails the run.
+	// Event is one of these names. Any other notice fails the run.
+	//
+	//   - "NoStart": the handler has asked for an unknown start.
+	//   - "AssumedStart": the handler has read an assumed start.
+	//   - "CallBegan" and "CallEnded" enclose a loop, commit or checkpoint that the handler must await.
+	//   - "Exit": the client ends its process, because the handler is unsafe.
 	Event string
+	// Run is the ID of a call's run.
+	Run string
+	// Reason is the error of an exit.
+	Reason string
 	// Calendar is the start of the first period, if a calendar has asked.
 	Calendar time.Time
 }
 
 var errEarlierRun = errors.New("the handler read the unknown start of an earlier run: call current() in each invocation")
+
+// exitError is the reason for which a client has ended its process.
+type exitError struct{ reason string }
+
+func (e *exitError) Error() string { return e.reason }
 
 // receive applies a line of the pipe to the run in progress. Between runs, there is nothing to end.
 func (s *Server) receive(line []byte) {
@@ -59,6 +72,12 @@ func (s *activeRun) apply(line []byte) error {
 			return errEarlierRun
 		}
 		_ = s.run.AskForStart(in.Calendar) // the run records the error, and the client raises its own
+	case valid && in.Event == "CallBegan":
+		s.trackCall(in.Run, 1)
+	case valid && in.Event == "CallEnded":
+		s.trackCall(in.Run, -1)
+	case valid && in.Event == "Exit":
+		return &exitError{in.Reason}
 	default:
 		return fmt.Errorf("the client sent the unknown notice %.50q: upgrade the solotick layer", line)
 	}

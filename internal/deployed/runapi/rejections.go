@@ -67,16 +67,16 @@ func (r *rejections) finishLoop() {
 	r.looped = true
 }
 
-// uncorrected returns the error that keeps the tick incomplete: the loop's error or the oldest
-// rejection. It returns nil if there is none.
-func (r *rejections) uncorrected(loopErr error) error {
+// uncorrected returns the error that keeps the tick incomplete: the error of an unfinished loop or
+// call, or the oldest rejection. It returns nil if there is none.
+func (r *rejections) uncorrected(unfinished error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.settled {
 		return nil
 	}
-	if loopErr != nil || len(r.open) == 0 {
-		return loopErr
+	if unfinished != nil || len(r.open) == 0 {
+		return unfinished
 	}
 	return r.open[0].err
 }
@@ -85,7 +85,7 @@ func (r *rejections) uncorrected(loopErr error) error {
 func (s *Server) recordRejection(r *http.Request, route string, err error) {
 	run, leave := s.acquireRun()
 	defer leave()
-	if run != nil {
+	if run != nil && !run.isForEndedRun(r) {
 		run.rejections.reject(r.Method, route, err)
 	}
 }

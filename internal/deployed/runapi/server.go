@@ -117,6 +117,7 @@ func (s *Server) Close() error {
 
 // activeRun holds the server's state for the run in progress.
 type activeRun struct {
+	id     string // see [runHeader]
 	run    *singleton.Run
 	ctx    context.Context // canceled when the run ends, not when a client disconnects
 	calls  sync.WaitGroup
@@ -125,6 +126,7 @@ type activeRun struct {
 
 	failure atomic.Pointer[error] // set if a notice in the pipe has failed the run
 
+	usage      usage
 	retries    retries
 	leaseCheck *sharedCheck // for exempt writes
 	rejections rejections
@@ -140,7 +142,8 @@ type activeRun struct {
 //
 // The end function returns an error if the server rejected a commit, checkpoint, yield or
 // unknown route, and no later request corrected it. It also returns an error if a loop failed or did
-// not end, or if a notice in the pipe has failed the run. The caller must then fail the run.
+// not end, if a client's call is in flight, if the handler used only an earlier run, or if a notice in the
+// pipe has failed the run. The caller must then fail the run.
 func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() error) {
 	ctx, cancelRequests := context.WithCancel(context.WithoutCancel(runCtx))
 	loopCtx, cancelLoop := context.WithCancel(runCtx)
@@ -148,7 +151,7 @@ func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() e
 		cancelRequests()
 		cancelLoop()
 	}
-	current := &activeRun{run: run, ctx: ctx, loopCtx: loopCtx, leaseCheck: newSharedCheck()}
+	current := &activeRun{id: rand.Text(), run: run, ctx: ctx, loopCtx: loopCtx, leaseCheck: newSharedCheck()}
 	s.pipe.flush() // earlier lines do not concern this run
 	s.mu.Lock()
 	s.current = current
@@ -164,7 +167,8 @@ func (s *Server) Serve(runCtx context.Context, run *singleton.Run) (end func() e
 		current.calls.Wait()
 		s.reportFence(current)
 		cancel()
-		return cmp.Or(current.failed(), current.rejections.uncorrected(current.loop.end()))
+		unfinished := cmp.Or(current.loop.end(), current.usage.check())
+		return cmp.Or(current.failed(), current.rejections.uncorrected(unfinished))
 	})
 }
 
@@ -274,6 +278,9 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, path, cursor s
 	defer leave()
 	if run == nil {
 		return errNoRun
+	}
+	if err := run.admit(r, path); err != nil {
+		return err
 	}
 
 	var out any
