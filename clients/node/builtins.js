@@ -8,6 +8,8 @@ exports.crypto = process.getBuiltinModule?.("node:crypto") ?? require("node:cryp
 exports.fs = process.getBuiltinModule?.("node:fs") ?? require("node:fs");
 /** @type {typeof import("node:http")} */
 exports.http = process.getBuiltinModule?.("node:http") ?? require("node:http");
+/** @type {typeof import("node:path")} */
+exports.path = process.getBuiltinModule?.("node:path") ?? require("node:path");
 /** @type {typeof import("node:stream/consumers")} */
 exports.consumers = process.getBuiltinModule?.("node:stream/consumers") ?? require("node:stream/consumers");
 /** @type {typeof import("node:url")} */

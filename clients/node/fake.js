@@ -1,7 +1,7 @@
 // A run for unit tests, which follows the wrapper's rules.
 "use strict";
 
-const { warnIfResultDropped } = require("./dropped.js");
+const { droppedResult } = require("./dropped.js");
 const { RunError } = require("./errors.js");
 const { encode } = require("./request.js");
 const { override, Run } = require("./run.js");
@@ -188,7 +188,8 @@ class FakeRun extends Run {
    * @returns {Promise<boolean>}
    */
   async loop(start, functions) {
-    warnIfResultDropped();
+    const dropped = droppedResult();
+    if (dropped) this.#warnOnce(`${dropped}; behind the wrapper, every run fails here`);
     if (this.#interrupted && override.run === this) { // without `during`, the end of a run is unknown
       this.#warnOnce("the loop was called again in the same run, which fails or loses pages behind the wrapper: " +
         "remove the handler's retry, or start the test's next run with another call of `during`");

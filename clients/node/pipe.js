@@ -33,14 +33,28 @@ function notify(pipe, notice) {
  * @param {object} notice
  */
 function endRun(pipe, notice) {
-  if (notify(pipe, notice)) return;
+  if (!notify(pipe, notice)) endProcess(`cannot send ${JSON.stringify(notice)} to the wrapper, so this process ends`);
+}
 
+/**
+ * Fails the run, and kills this process.
+ * @param {Pipe} pipe
+ * @param {string} reason
+ */
+function exit(pipe, reason) {
+  notify(pipe, { Event: "Exit", Reason: reason });
+  endProcess(reason);
+}
+
+/** @param {string} reason */
+function endProcess(reason) {
   try {
-    fs.writeSync(2, `solotick: cannot send ${JSON.stringify(notice)} to the wrapper, so this process ends\n`);
+    fs.writeSync(2, `solotick: ${reason}\n`);
   } finally {
     process.kill(process.pid, "SIGKILL"); // process.exit would end only a worker thread
   }
 }
 
 exports.endRun = endRun;
+exports.exit = exit;
 exports.notify = notify;

@@ -122,6 +122,7 @@ declare class Run {
      *
      * Always check the result: `if (!(await run.pages(page))) return;`. It is false if the next run must
      * continue the loop, as near the timeout. A report or cleanup would then see only part of the work.
+     * If the caller drops the result and more work follows, the process therefore ends before the loop starts.
      *
      * page(cursor) returns [writes, nextCursor], which are stored in one transaction, or throws
      * RetryAfter. The writes are applied exactly once. Any other effect must be durable before the
@@ -146,14 +147,14 @@ declare class Run {
      *
      * Always check the result: `if (!(await run.items(loop))) return;`. It is false if the next run must
      * continue the loop, as near the timeout. A report or cleanup would then see only part of the work.
-     * The meaning of a true result, and the rule for retries, are the same as for pages.
+     * The meaning of a true result, and the rules for a dropped result and for retries, are the same as for pages.
      * @template T
      * @param {Loop<T>} loop
      * @returns {Promise<boolean>}
      */
     items<T>(loop: Loop<T>): Promise<boolean>;
     /**
-     * Runs a loop.
+     * Runs a loop, unless its caller drops the result.
      * @protected
      * @param {Start} start
      * @param {Functions} functions

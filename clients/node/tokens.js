@@ -79,6 +79,26 @@ function tokenize(source) {
   return tokens;
 }
 
+/**
+ * Returns the tokens that precede a token within its brackets, from the nearest.
+ * @param {Token} token
+ */
+function before(token) {
+  const siblings = token.parent?.children ?? [];
+  return siblings.slice(0, siblings.indexOf(token)).reverse();
+}
+
+/**
+ * Returns the tokens that follow a token within its brackets.
+ * @param {Token} token
+ */
+function after(token) {
+  const siblings = token.parent?.children ?? [];
+  return siblings.slice(siblings.indexOf(token) + 1);
+}
+
+exports.after = after;
+exports.before = before;
 exports.endsExpression = endsExpression;
 exports.isWord = isWord;
 exports.tokenize = tokenize;

@@ -163,7 +163,9 @@ func TestClientDiesIfPipeIsUnreachable(t *testing.T) {
 			`require("solotick").current().then((run) => run.since).catch(() => {})`,
 		), other)
 
-		j.wantKilled(err)
+		if err == nil {
+			j.Error("the process survived, and caught the error")
+		}
 		if !strings.Contains(out, "NoStart") {
 			j.Errorf("printed %q, want the reason", out)
 		}

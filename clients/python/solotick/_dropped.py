@@ -1,31 +1,34 @@
-"""Warns about a handler that drops the result of its loop and continues.
+"""Finds a handler that drops the result of its loop and continues.
 
-The check reads the source of the call, so it also works if the loop finishes. It sees only the calling function."""
+The check reads the source of the call, so it works before the loop starts. It sees only the calling function.
+A match ends a deployed function's process, so code that the check does not understand must pass."""
 
 from __future__ import annotations
 
 import ast
 import functools
 import linecache
+import os
 import sys
 import warnings
-from contextlib import suppress
 
 _LOOPS = {"items": "run.items", "pages": "run.pages", "each": "calendar.each"}
 _CALLER = 3  # the frames are this module's, _loop, items or pages, and then their caller
 
 
-def warn_if_result_dropped() -> None:
-    """Checks the statement that started a loop. Only the method _loop may call it."""
-    with suppress(Exception):  # the check must never fail a run
+def dropped_result() -> str | None:
+    """Returns the problem of the statement that started a loop, if it has one. Only the method _loop may call it."""
+    try:
         caller = sys._getframe(_CALLER)
         if caller.f_globals.get("__package__") == __package__:  # Calendar.each
             caller = sys._getframe(_CALLER + 1)
-        _check(caller.f_code.co_filename, caller.f_lineno)
+        return _check(caller.f_code.co_filename, caller.f_lineno)
+    except Exception:  # the source is unavailable
+        return None
 
 
-@functools.cache  # warns once for each line
-def _check(file: str, line: int) -> None:
+@functools.cache
+def _check(file: str, line: int) -> str | None:
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # the parser would repeat its warnings about the file
         module = ast.parse("".join(linecache.getlines(file)))
@@ -33,12 +36,11 @@ def _check(file: str, line: int) -> None:
     for statement in parents:
         method = _dropped_loop(statement, line)
         if method and _does_work(_next_statement(statement, parents)):
-            warning = UserWarning(
-                f"solotick: the result of {method} is dropped, so the code after it also runs if the loop is unfinished: "
+            return (
+                f"{os.path.basename(file)}:{line}: the result of {method} is dropped, so the code after it also runs if the loop is unfinished: "
                 f"write `if not {_LOOPS[method]}(...): return`"
             )
-            # Unlike warn, showwarning never raises the warning. Unlike a log record, pytest shows it for a test that passes.
-            warnings.showwarning(warning, UserWarning, file, line)
+    return None
 
 
 def _dropped_loop(node: ast.AST, line: int) -> str | None:
@@ -55,10 +57,21 @@ def _next_statement(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> ast.AST |
     while not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Module)):
         parent = parents[node]
         following = [statement for statement in _rest_of_block(node, parent) if not isinstance(statement, ast.Pass)]
-        if following and not isinstance(following[0], (ast.Break, ast.Continue)):
+        if not following:
+            node = parent
+        elif isinstance(following[0], (ast.Break, ast.Continue)):
+            node = _enclosing_loop(node, parents)
+        else:
             return following[0]
-        node = parent
     return None
+
+
+def _enclosing_loop(node: ast.AST, parents: dict[ast.AST, ast.AST]) -> ast.AST:
+    """Returns the loop that a break beside a node would leave. The else block of a loop is outside that loop."""
+    parent = parents[node]
+    if isinstance(parent, (ast.For, ast.AsyncFor, ast.While)) and node in parent.body:
+        return parent
+    return _enclosing_loop(parent, parents)
 
 
 def _rest_of_block(node: ast.AST, parent: ast.AST) -> list[ast.AST]:

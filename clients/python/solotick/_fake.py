@@ -13,7 +13,7 @@ from datetime import datetime
 from typing import Any
 
 from . import _writes
-from ._dropped import warn_if_result_dropped
+from ._dropped import dropped_result
 from ._run import Functions, Run, RunError, encode, overrides
 from ._writes import Write
 
@@ -176,7 +176,8 @@ class FakeRun(Run):
         self.writes += writes
 
     def _loop(self, start: dict[str, Any], functions: Functions) -> bool:
-        warn_if_result_dropped()
+        if dropped := dropped_result():
+            self._warn_once(f"{dropped}; behind the wrapper, every run fails here")
         if self._interrupted and self in overrides:  # without a with statement, the end of a run is unknown
             self._warn_once(
                 "the loop was called again in the same run, which fails or loses pages behind the wrapper: "

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 import os
-import signal
 import stat
+import sys
 from collections.abc import Mapping
 from contextlib import suppress
-from typing import Any
+from typing import Any, NoReturn
 
 
 def notify(pipe: Mapping[str, Any] | None, notice: Mapping[str, Any]) -> bool:
@@ -27,11 +27,20 @@ def notify(pipe: Mapping[str, Any] | None, notice: Mapping[str, Any]) -> bool:
 
 
 def end_run(pipe: Mapping[str, Any] | None, notice: Mapping[str, Any]) -> None:
-    """Sends a notice after which nothing can complete the tick. If that fails, it kills this process."""
-    if notify(pipe, notice):
-        return
+    """Sends a notice after which nothing can complete the tick. If that fails, it ends this process."""
+    if not notify(pipe, notice):
+        _end_process(f"cannot send {json.dumps(notice)} to the wrapper, so this process ends")
 
+
+def exit_process(pipe: Mapping[str, Any] | None, reason: str) -> NoReturn:
+    """Fails the run, and ends this process."""
+    notify(pipe, {"Event": "Exit", "Reason": reason})
+    _end_process(reason)
+
+
+def _end_process(reason: str) -> NoReturn:
     try:
-        os.write(2, f"solotick: cannot send {json.dumps(notice)} to the wrapper, so this process ends\n".encode())
+        os.write(2, f"solotick: {reason}\n".encode())
+        sys.stdout.flush()
     finally:
-        os.kill(os.getpid(), signal.SIGKILL)
+        os._exit(1)  # a handler can catch sys.exit

@@ -1,4 +1,5 @@
-// Checks the warning about a dropped loop result. Only the handlers named warns* may cause it.
+// Usage: dropped.cjs SEED [minified]. Checks the warning about a dropped loop result. Only the handlers named
+// warns* may cause it. A minifier can hide their mistake, but must not create one.
 "use strict";
 
 const assert = require("node:assert");
@@ -8,7 +9,7 @@ const { Calendar, current, FakeRun } = require("solotick");
 const { tokenize } = require("solotick/tokens.js");
 
 const page = () => [[], undefined];
-const work = () => {};
+const work = (...values) => void (globalThis.worked = values); // a minifier must keep the call
 const days = new Calendar({ unit: "day", timeZone: "UTC", first: "2026-01-01" });
 const tick = new Date("2026-01-03");
 
@@ -108,6 +109,109 @@ const handlers = {
     return { deleted: work() };
   },
   async warnsIfMinified(r){work(),await r.pages(page),work()},
+  async warnsInMinifiedReturn(r){return await r.pages(page),work()},
+  async warnsAfterFallThrough(run) {
+    switch (run.final) {
+      case false:
+        await run.pages(page);
+      default:
+        work();
+    }
+  },
+  async warnsAfterBreakInBranch(run) {
+    switch (run.final) {
+      case false:
+        if (run.tick) {
+          await run.pages(page);
+          break;
+        }
+        return;
+    }
+    work();
+  },
+  async endsWithMinifiedReturn(r){return work(),await r.pages(page)},
+  async returnsMinifiedResult(r){if(r.tick)return work(),await r.pages(page);work()},
+  async returnsMinifiedResponse(r){return work(),await r.pages(page),{statusCode:200}},
+  async endsWithMinifiedBranch(r){if(r.tick)await r.pages(page);else r.x=()=>{},work()},
+  async callsAliasBeforeMinifiedLoop(r){const l=r.pages.bind(r);if(await l(page))return;await r.pages(page),work()},
+  async endsWithBracedCase(run) {
+    switch (run.final) {
+      case false: {
+        await run.pages(page);
+        break;
+      }
+      case true: {
+        work();
+        break;
+      }
+    }
+  },
+  async breaksInBranchOfCase(run) {
+    switch (run.final) {
+      case false:
+        if (run.tick) {
+          try {
+            await run.pages(page);
+            break;
+          } finally {
+            work();
+          }
+        }
+        work();
+        break;
+      default:
+        work();
+    }
+  },
+  async breaksOutOfLoop(run) {
+    for (const task of ["mail", "cleanup"]) {
+      if (task === "mail") {
+        await run.pages(page);
+        break;
+      }
+      work();
+    }
+  },
+  async breaksToLabel(run) {
+    tasks: for (const task of ["mail", "cleanup"]) {
+      switch (task) {
+        case "mail":
+          await run.pages(page);
+          break tasks;
+      }
+      work();
+    }
+  },
+  async endsWithDoWhile(run) {
+    do {
+      await run.pages(page);
+    } while (run.final);
+  },
+  async returnsBeforeCaseWithoutSemicolon(run) {
+    switch (run.final) {
+      case false:
+        await run.pages(page)
+        return
+      case true:
+        await work()
+    }
+  },
+  async breaksBeforeCaseWithoutSemicolon(run) {
+    switch (run.final) {
+      case false:
+        await run.pages(page)
+        break
+      default:
+        await work()
+    }
+  },
+  async returnsResponseInParentheses(run) {
+    await run.pages(page);
+    return ({ statusCode: (200) });
+  },
+  async storesResultInObject(run) {
+    work({ default: await run.pages(page), other: work() });
+  },
   async endsWithLoop(run) {
     await run.pages(page); // work();
   },
@@ -201,15 +305,16 @@ function fuzzTokenizer(seed) {
     let warnings = 0;
     console.warn = () => process.exit(3); // like a test runner that fails on console warnings
     process.stderr.write = (text) => {
-      if (text.includes("calendar.each(") === name.endsWith("Each")) warnings++;
-      throw new Error("the warning cannot be written");
+      assert.equal(text.includes("calendar.each("), name.endsWith("Each"), text);
+      warnings++;
     };
     for (const run of [new FakeRun({ tick }), new FakeRun({ tick })]) {
       await run.during(() => handler(run));
       assert.ok(run.committed, name);
     }
     delete process.stderr.write;
-    assert.equal(warnings, name.startsWith("warns") ? 1 : 0, name);
+    const mayDiffer = process.argv[3] === "minified" && /^(warns|misses|asserts)/.test(name);
+    if (!mayDiffer) assert.equal(warnings, name.startsWith("warns") ? 2 : 0, name); // once for each FakeRun
     console.log(name);
   }
   fuzzTokenizer(Number(process.argv[2]));

@@ -76,6 +76,32 @@ def warns_in_return(run):
     return {"deleted": work()}
 
 
+def breaks_out_of_loop(run):
+    for task in ("mail", "cleanup"):
+        if task == "mail":
+            run.pages(page)
+            break
+        work()
+
+
+def breaks_past_else(run):
+    while True:
+        with nullcontext():
+            run.pages(page)
+            break
+        work()
+    else:
+        work()
+
+
+def ends_with_case(run):
+    match run.final:
+        case False:
+            run.pages(page)
+        case True:
+            work()
+
+
 def ends_with_loop(run):
     run.pages(page)
 
@@ -144,6 +170,6 @@ for name, handler in list(globals().items()):
             with solotick.FakeRun(tick=datetime(2026, 1, 3, tzinfo=UTC)) as run:
                 handler(run)
             assert run.committed, name
-    assert len(shown) == name.startswith("warns_"), (name, shown)
+    assert len(shown) == 2 * name.startswith("warns_"), (name, shown)  # once for each FakeRun
     assert all(("calendar.each(" in str(warning.message)) == name.endswith("each") for warning in shown), name
     print(name)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/errtext"
-	"github.com/solotick/solotick/internal/dev/logline"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/shell"
@@ -98,20 +97,6 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 		return
 	}
 	p.queue(m)
-}
-
-// droppedResult is part of the clients' warning about a handler that drops the result of its loop.
-const droppedResult = " is dropped, so the code after it also runs if the loop is unfinished"
-
-// observeLog prints the clients' warning about a dropped loop result. The run succeeds, so the
-// developer has no reason to open its log.
-func (p *Playground) observeLog(job, line string) {
-	if !strings.Contains(line, droppedResult) {
-		return
-	}
-	if text := show.Clean(logline.Summary(line)); p.dropped.add(job, text) {
-		p.queue(Message{Job: job, Event: "note", Text: "has a warning: " + text})
-	}
 }
 
 // StartNote follows a job's name after a run whose result has AssumedStart.

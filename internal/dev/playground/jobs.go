@@ -191,7 +191,6 @@ func wrap(f *lambda.Function, own project.Function) {
 	for variable, dirs := range r.Paths {
 		f.Env[variable] = strings.TrimPrefix(f.Env[variable]+":"+strings.Join(dirs, ":"), ":")
 	}
-	f.Env["SOLOTICK_LOCAL"] = "true" // the clients then check the handler's source for a dropped loop result
 	if r.Fence != "" {
 		f.Env["SOLOTICK_FENCE"] = r.Fence
 	}

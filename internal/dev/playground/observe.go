@@ -48,9 +48,6 @@ func (p *Playground) observeLambda(e lambda.Event) {
 	e.Function = j.Spec.Name
 	run := p.Board.ObserveLambda(e, stream, dates)
 	p.log(j.function, e, run)
-	if e.Kind == lambda.EventLog {
-		p.observeLog(j.Spec.Name, e.Line)
-	}
 	if e.Kind == lambda.EventEnded && !dates && !p.Board.IsOnTour(run.Job) { // simulations and tours report their own results
 		p.observeStart(run)
 		p.observeEnd(run, Invocation{Result: *e.Result, Run: run}.Failed())

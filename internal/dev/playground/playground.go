@@ -108,7 +108,6 @@ type Playground struct {
 	held     heldRequests
 	failures failures
 	yields   failures      // deduplicates warnings about yields without FinishWithin
-	dropped  failures      // deduplicates warnings about a dropped loop result
 	starts   failures      // deduplicates notes about an assumed start
 	messages chan Message  // for printMessages
 	ready    chan struct{} // closed when startup completes

@@ -5,6 +5,7 @@ package compat
 // upgradeSteps are the changelog's steps from the latest release, as edits of that release's samples and
 // of its recorded interface. A new release starts with an empty list.
 var upgradeSteps = []step{
+	{named: "SOLOTICK_LOCAL", files: "variables.json", old: `"SOLOTICK_LOCAL",`},
 	{named: "`Shared`", files: "integration/samples/pending.go", old: "solotick.Loop[string]{", new: "solotick.Loop[string]{Shared: true,"},
 	{named: "`Shared`", files: "integration/samples/staging.go", old: "solotick.Loop[string]{", new: "solotick.Loop[string]{Shared: true,"},
 	{named: "`shared`", files: "examples/python/staging.py", old: "run.items(", new: "run.items(shared=True, "},
