@@ -30,7 +30,7 @@ with urlopen(Request(API + "register", b'{"events": ["INVOKE"]}', {"Lambda-Exten
 
 def begin() -> bool:
     """Save a checkpoint if the tick has none, and report whether it had none."""
-    with urlopen(os.environ["SOLOTICK_RUN"] + "/run") as response:
+    with urlopen(os.environ["SOLOTICK_RUN"] + "/run?since=optional") as response:
         if json.load(response).get("cursor"):
             return False
     urlopen(os.environ["SOLOTICK_RUN"] + "/checkpoint", b'{"Cursor": "half"}').close()
