@@ -1,6 +1,7 @@
 package errtext
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,19 +23,44 @@ var (
 	port = regexp.MustCompile(`^\d{2,5}[/?#,;')]`)
 )
 
-// Mask replaces the passwords and secret query parameters of the URLs in text. It takes linear time.
-// Call it before shortening the text, because a cut URL may not be recognized.
+// Mask replaces the secrets in text: the values of this process's secret variables, and the passwords,
+// tokens and secret query parameters of URLs. It reads the variables at each call, because a handler can
+// set one. Call it before shortening the text, because a cut secret is not recognized.
 //
 // Item keys and cursors that solotick quotes stay exact, because operators and commands use them.
 // Mask finds them by their wording, because an error that has passed through a client is only text.
 func Mask(text string) string {
+	values := secretValues(os.Environ())
+
+	var masked strings.Builder
+	for text != "" {
+		start, end := findPosition(text)
+		masked.WriteString(maskTokens(maskCredentials(values.Replace(text[:start]))))
+		masked.WriteString(text[start:end])
+		text = text[end:]
+	}
+	return masked.String()
+}
+
+// IsMaskedIn reports whether text contains the original of a masked text. Masking text again would not
+// show that, because another process has other variables.
+func IsMaskedIn(masked, text string) bool {
+	for part := range strings.SplitSeq(masked, mask) {
+		var found bool
+		if _, text, found = strings.Cut(text, part); !found {
+			return false
+		}
+	}
+	return true
+}
+
+// maskCredentials replaces the passwords and secret query parameters of URLs.
+func maskCredentials(text string) string {
 	var masked strings.Builder
 	copied := 0
 	for i := 0; i < len(text); i++ {
 		var start, end int // of a secret, relative to i
 		switch text[i] {
-		case ' ':
-			i += positionLength(text[i+1:])
 		case ':':
 			start, end = findPassword(text[i:])
 		case '?', '&', ';':
@@ -51,6 +77,20 @@ func Mask(text string) string {
 		}
 	}
 	return masked.String() + text[copied:]
+}
+
+// findPosition returns the bounds of the first phrase with an item key or cursor. Without such a
+// phrase, both bounds are the length of text.
+func findPosition(text string) (start, end int) {
+	for i := range len(text) {
+		if text[i] != ' ' {
+			continue
+		}
+		if n := positionLength(text[i+1:]); n > 0 {
+			return i, i + 1 + n
+		}
+	}
+	return len(text), len(text)
 }
 
 // positionLength returns the length of the phrase with an item key or cursor that starts text, or 0.
@@ -105,7 +145,7 @@ func findSecretValue(text, separator string) (start, end int) {
 	return start, start + len(value)
 }
 
-// isSecret reports whether a query parameter's name suggests a credential.
+// isSecret reports whether the name of a query parameter or a variable suggests a credential.
 func isSecret(name string) bool {
 	name = strings.ToLower(name)
 	name = strings.ReplaceAll(name, "_", "")
@@ -117,7 +157,7 @@ func isSecret(name string) bool {
 	if endsWith("pagetoken", "nexttoken", "continuationtoken", "paginationtoken") {
 		return false
 	}
-	return slices.Contains([]string{"auth", "jwt", "key", "pass", "pwd", "sig"}, name) ||
+	return slices.Contains([]string{"appid", "auth", "jwt", "key", "pass", "pwd", "sig"}, name) ||
 		endsWith("password", "passwd", "secret", "signature", "token") ||
 		endsWith("accesskey", "apikey", "appkey", "authkey", "privatekey", "secretkey", "subscriptionkey")
 }

@@ -60,6 +60,98 @@ func TestMaskReplacesUnescapedPassword(t *testing.T) {
 	}
 }
 
+// The texts are errors of Go, Python and Node.js. The secrets are made up.
+func TestMaskReplacesTokens(t *testing.T) {
+	for _, token := range []string{"MadeUp0Token1For2Test3Ab", "MadeUpTokenWithoutDigits", "madeuptokeninlowercaseonly", "00000000-aaaa-0000-aaaa-000000000000"} {
+		for _, want := range []string{
+			"404 Client Error: Not Found for url: http://127.0.0.1:8080/services/T01/B02/***",
+			"HTTPConnectionPool(host='chat.test', port=443): Max retries exceeded with url: /services/T01/B02/*** (Caused by a timeout)",
+			`Post "https://chat.test/api/webhooks/123456789012345678901/***?wait=true": EOF`,
+			"Max retries exceeded with url: /hooks/***.",
+			"post https://shop.webhook.office.test/a/***/b: 400",
+			"https://hooks.chat.test/***",
+			"Not Found for url: https://chat.test/bot12345:***/sendMessage",
+			"Not Found for url: https://weather.test/today?appid=***",
+			"Command '['git', 'https://***@git.test/shop.git']' returned non-zero exit status 1.",
+			"get https://***:***@git.test and https://***:@pay.test",
+		} {
+			if got := Mask(strings.ReplaceAll(want, mask, token)); got != want {
+				t.Errorf("token %s\n got %s\nwant %s", token, got, want)
+			}
+		}
+	}
+}
+
+func TestMaskKeepsIdentifiers(t *testing.T) {
+	for _, text := range []string{
+		"User: arn:aws:sts::123456789012:assumed-role/shop-ReportServiceRole1A2B3C4D-XyZ123/report is not authorized",
+		`Get "https://api.test/v1/orders/3f2b8c1e-7a4d-4e9b-b1c6-0d5e8f7a9b2c?page=3": EOF`,
+		`Get "https://a1b2c3d4e5f6g7h8i9j0k1.execute-api.test/prod": EOF`,
+		"https://sqs.test/123456789012/shop-WebhookQueue1A2B3C4D-x1Y2z3A4b5C6",
+		"https://api.test/services/orders/ord1A2b3C4d5E6f7G8h9I0j",
+		"https://api.test/webhooks/failed-deliveries-of-2026/1A2b3C4d5E6f7G8h9I0j.json",
+		"cannot read s3://shop-exports4a7e3555-1x9k2m/webhooks/1A2b3C4d5E6f7G8h9I0j",
+		"open /var/task/hooks/send_monthly_invoice_reminder: no such file",
+		"postgres://shop_reporting_user1:***@db/shop",
+		`failed (item "https://chat.test/hooks/MadeUp0Token1For2Test3Ab")`,
+	} {
+		if got := Mask(text); got != text {
+			t.Errorf("got  %s\nwant %s", got, text)
+		}
+	}
+}
+
+func TestMaskReplacesValuesOfSecretVariables(t *testing.T) {
+	for variable, secret := range map[string]bool{
+		"DB_PASSWORD=Made-up-password-7":              true,
+		"PGPASSWORD=madeup123":                        true,
+		"DB_PASSWORD_PROD=MadeUpPassword":             true,
+		"SMTP_PASS=madeupapppassword":                 true,
+		`MYSQL_PWD=made"up\ p@ss`:                     true,
+		"STRIPE_KEY=made_up_Ab1Cd2Ef3Gh4\n":           true,
+		"SECRET_KEY_BASE=0a1b2c3d4e5f0a1b2c3d":        true,
+		"AWS_SECRET_ACCESS_KEY=/Made1Up2/Ab3Cd4Ef5Gh": true,
+		"API_TOKEN=made-up-1":                         true,
+
+		"POSTGRES_PASSWORD=postgres":                  false,
+		"DB_PASSWORD=abc1":                            false,
+		"DB_SECRET=shop-database-credentials":         false,
+		"DB_SECRET=prod/shop/db1":                     false,
+		"API_TOKEN=/run/secrets/token1":               false,
+		"DB_SECRET=arn:aws:secretsmanager:::a-Ab1Cd2": false,
+		"SECRET_NAME=shop-Secret1A2B3C4D-x1Y2z3":      false,
+		"TOKEN_TABLE=shop-Tokens1A2B3C4D-x1Y2z3":      false,
+		"SORT_KEY=created_at_2026":                    false,
+		"SORT_KEY=createdAtTimestampMillis":           false,
+		"EXPORT_KEY=daily/orders-2026-12-01-0001.csv": false,
+		"SOLOTICK_TOKEN=1798919590873":                false,
+		"MONKEY=Ab1Cd2Ef3Gh4Ij5Kl6":                   false,
+	} {
+		t.Run(variable, func(t *testing.T) {
+			name, value, _ := strings.Cut(variable, "=")
+			t.Setenv(name, value) // as a handler can, after an earlier error
+			value = strings.TrimSpace(value)
+
+			const format = "false -p%s: %q, get /a?q=%s (item %q)"
+			text := fmt.Sprintf(format, value, value, url.QueryEscape(value), value)
+			want := text
+			if secret {
+				want = fmt.Sprintf(format, mask, mask, mask, value)
+			}
+			if got := Mask(text); got != want {
+				t.Errorf("got  %s\nwant %s", got, want)
+			}
+		})
+	}
+}
+
+func TestMaskReplacesTokenOfWebhookVariable(t *testing.T) {
+	t.Setenv("CHAT_WEBHOOK_URL", "https://chat.test/in/MadeUp0Token1For2Test3Ab")
+	if got, want := Mask("with url: /in/MadeUp0Token1For2Test3Ab"), "with url: /in/***"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func FuzzMask(f *testing.F) {
 	for _, text := range maskedTexts {
 		f.Add(strings.ReplaceAll(text, mask, "hunter2"))
@@ -69,8 +161,8 @@ func FuzzMask(f *testing.F) {
 		if got != text && !strings.Contains(got, mask) {
 			t.Errorf("Mask(%q) = %q, which has no mask", text, got)
 		}
-		if got != text && !strings.ContainsAny(text, "@=") {
-			t.Errorf("Mask(%q) = %q, but the text has no secret", text, got)
+		if !IsMaskedIn(got, text) {
+			t.Errorf("Mask(%q) = %q, which changes more than secrets", text, got)
 		}
 		if utf8.ValidString(text) && !utf8.ValidString(got) {
 			t.Errorf("Mask(%q) = %q, which splits a character", text, got)
@@ -80,7 +172,7 @@ func FuzzMask(f *testing.F) {
 
 // BenchmarkMask repeats fragments that each start a search. The throughput must not depend on the size.
 func BenchmarkMask(b *testing.B) {
-	for _, fragment := range []string{"a ", "://a:", "://a:b@", "?", "?a=", ";key=", `\u0026`, ` (item "\`, " --set-cursor '"} {
+	for _, fragment := range []string{"a ", "://a:", "://a:b@", "/hooks", "//a.", "?", "?a=", ";key=", `\u0026`, ` (item "\`, " --set-cursor '"} {
 		for _, size := range []int{1 << 16, 1 << 20} {
 			text := strings.Repeat(fragment, size/len(fragment))
 			b.Run(fmt.Sprintf("%q/%d", fragment, size), func(b *testing.B) {

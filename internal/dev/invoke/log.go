@@ -93,16 +93,17 @@ func (p *logPrinter) printWarnings(r singleton.Result, response *lambda.Result) 
 	}
 }
 
-// repeats reports whether a log line only repeats the response. It masks both errors, because a
-// response is exact, and the function masks its log with its own variables.
+// repeats reports whether a log line only repeats the response. The response is exact, but the function
+// masks the error in its log.
 func repeats(raw string, line logline.Line, response lambda.Result) bool {
 	switch result := line.Result; {
 	case response.FunctionError == "":
 		return result != nil && result.Outcome != "" && result.Outcome == outcomeOf(response)
 	case result != nil && result.Stack != "":
-		return strings.HasSuffix(errtext.Mask(result.Error), errtext.Mask(response.ErrorMessage))
+		_, value, isPanic := strings.Cut(result.Error, "panicked: ")
+		return isPanic && errtext.IsMaskedIn(value, response.ErrorMessage)
 	case result != nil:
-		return result.Error != "" && strings.Contains(errtext.Mask(response.ErrorMessage), errtext.Mask(result.Error))
+		return result.Error != "" && errtext.IsMaskedIn(result.Error, response.ErrorMessage)
 	default:
 		payload := string(bytes.TrimSpace(response.Payload))
 		return payload != "" && strings.HasSuffix(cmp.Or(line.Message, raw), payload)

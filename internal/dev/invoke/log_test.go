@@ -9,17 +9,28 @@ import (
 
 func TestLogOmitsMaskedCopyOfResponse(t *testing.T) {
 	for name, fields := range map[string]string{
-		"error": `"error":"dial redis://:***@cache"`,
-		"panic": `"error":"panic: dial redis://:***@cache","stack":"main.go:1"`,
+		"error": `"error":"dial redis://:***@cache with ***"`,
+		"panic": `"error":"the handler panicked: dial redis://:***@cache with ***","stack":"main.go:1"`,
 	} {
 		var out strings.Builder
 		p := logPrinter{out: &out, pending: map[string][]string{}}
 		p.observe(lambda.Event{Kind: lambda.EventLog, Line: `{"level":"ERROR","msg":"run ended","job":"a","outcome":"failed",` + fields + `}`})
-		p.observe(lambda.Event{Kind: lambda.EventEnded, Result: &lambda.Result{FunctionError: "Error", ErrorMessage: "dial redis://:hunter2@cache"}})
+		p.observe(lambda.Event{Kind: lambda.EventEnded, Result: &lambda.Result{FunctionError: "Error", ErrorMessage: "dial redis://:hunter2@cache with made-up-password-1"}})
 
 		if strings.Contains(out.String(), "redis") {
 			t.Errorf("%s: the log repeats the response: %s", name, &out)
 		}
+	}
+}
+
+func TestLogKeepsErrorThatDiffersFromResponse(t *testing.T) {
+	var out strings.Builder
+	p := logPrinter{out: &out, pending: map[string][]string{}}
+	p.observe(lambda.Event{Kind: lambda.EventLog, Line: `{"level":"ERROR","msg":"run ended","job":"a","outcome":"failed","error":"dial *** failed"}`})
+	p.observe(lambda.Event{Kind: lambda.EventEnded, Result: &lambda.Result{FunctionError: "Error", ErrorMessage: "Task timed out"}})
+
+	if !strings.Contains(out.String(), "dial *** failed") {
+		t.Errorf("the error is missing: %s", &out)
 	}
 }
 
