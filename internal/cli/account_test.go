@@ -125,7 +125,7 @@ func (a *testAccount) Deny(operation, code string) { a.account.Fail(operation, c
 
 // ExhaustRetries adds a dead letter, as Lambda does after the last attempt.
 func (a *testAccount) ExhaustRetries(name string, tick time.Time, message string) {
-	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: lambda.RetriesExhausted, Attempts: 3, ErrorMessage: message})
+	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: lambda.RetriesExhausted, Attempts: 3, ErrorType: lambda.ErrorExit, ErrorMessage: message})
 }
 
 // Throttle adds the dead letter that Lambda creates if reserved concurrency is 0.

@@ -19,6 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/why"
@@ -141,7 +142,7 @@ func failedLetter(m types.Message) why.Letter {
 			ApproximateInvokeCount int
 		}
 		RequestPayload  json.RawMessage
-		ResponsePayload struct{ ErrorMessage string }
+		ResponsePayload runtimeapi.Report
 	}
 	if err := json.Unmarshal([]byte(aws.ToString(m.Body)), &record); err != nil {
 		return why.Letter{Error: fmt.Sprintf("invalid message: %v", err)}
@@ -153,11 +154,16 @@ func failedLetter(m types.Message) why.Letter {
 	}
 
 	request := record.RequestContext
-	outcome, message := invocation.OutcomeOf(record.ResponsePayload.ErrorMessage)
+	outcome, message := invocation.OutcomeOf(record.ResponsePayload.Message)
+	omitted := invocation.MayHaveSecret(record.ResponsePayload)
+	if omitted {
+		message = invocation.Omitted(record.ResponsePayload)
+	}
+
 	tick := invocation.TickOf(record.RequestPayload)
 	return why.Letter{
 		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Attempts: request.ApproximateInvokeCount,
-		Outcome: outcome, Error: errtext.Mask(message), RequestID: request.RequestID, At: record.Timestamp,
+		Outcome: outcome, Error: errtext.Mask(message), Omitted: omitted, RequestID: request.RequestID, At: record.Timestamp,
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/why"
 )
 
@@ -24,7 +26,7 @@ func TestParseDeadLetters(t *testing.T) {
 		"failed": {
 			failedLetter,
 			types.Message{Body: aws.String(`{"version":"1.0","timestamp":"2026-12-17T01:04:00Z","requestContext":{"requestId":"r","functionArn":"a","condition":"RetriesExhausted","approximateInvokeCount":3},"requestPayload":{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"},"responseContext":{"statusCode":200,"functionError":"Unhandled"},"responsePayload":{"errorMessage":"singleton: job \"report\" tick 2026-12-17T01:00:00Z: failed: disk full","errorType":"OutcomeError"}}`)},
-			why.Letter{Tick: tick, Scheduled: true, Condition: "RetriesExhausted", Attempts: 3, Outcome: "failed", Error: "disk full", RequestID: "r", At: tick.Add(4 * time.Minute)},
+			why.Letter{Tick: tick, Scheduled: true, Condition: "RetriesExhausted", Attempts: 3, Outcome: "failed", Error: invocation.Omitted(runtimeapi.Report{}), Omitted: true, RequestID: "r", At: tick.Add(4 * time.Minute)},
 		},
 		"undelivered": {
 			undeliveredLetter,

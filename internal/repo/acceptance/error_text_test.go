@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
@@ -67,6 +69,59 @@ func TestPasswordInErrorIsNotBroadcast(t *testing.T) {
 				if !strings.Contains(text, "postgres://app:***@db/shop") {
 					s.Error("the masked URL does not appear")
 				}
+			})
+		})
+	}
+}
+
+// Lambda returns the original error to the operator's commands, which do not have the function's variables.
+func TestSecretVariableReachesNoReport(t *testing.T) {
+	const secret = "Made-up-password-7"
+	fail := func(context.Context, *singleton.Run) error { return errors.New("false -p" + secret + " failed") }
+
+	for name, c := range map[string]struct {
+		function simulation.Function
+		want     string
+	}{
+		"layer":        {simulation.Function{Runtime: simulation.Layer}, "false -p*** failed"},
+		"Wrap":         {simulation.Function{Runtime: simulation.GoWrap}, "false -p*** failed"},
+		"stack":        {simulation.Function{Runtime: simulation.GoStack}, "false -p*** failed"},
+		"without lock": {simulation.Function{Runtime: simulation.GoWrap, Bypass: true}, "only the function's log"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("DB_PASSWORD", "") // restores the variable
+			test := func(s *simulation.Installation, f *simulation.Function) {
+				// The simulation has one environment, so the variable is set only while the function runs.
+				f.Work = func(ctx context.Context, run *singleton.Run) error {
+					s.Must(os.Setenv("DB_PASSWORD", secret))
+					return fail(ctx, run)
+				}
+				s.Invoked = func() { s.Must(os.Unsetenv("DB_PASSWORD")) }
+				s.PassTicks(f, 2)
+
+				reports := s.Shell("solotick why " + f.Name).Stdout
+				s.Shell("solotick run " + f.Name)
+				s.Pass(time.Minute)
+				for _, command := range []string{"status", "why", "history"} {
+					reports += s.Shell("solotick "+command+" "+f.Name).Stdout + s.Shell("solotick "+command+" "+f.Name+" --json").Stdout
+				}
+
+				if n := strings.Count(reports+broadcast(s), secret); n > 0 {
+					s.Errorf("the secret appears %d times: %s", n, reports)
+				}
+				if !strings.Contains(reports, c.want) {
+					s.Errorf("no report has %q: %s", c.want, reports)
+				}
+			}
+
+			options := simulation.Options{CLI: simulatedCLI}
+			if c.function.Runtime == simulation.GoStack {
+				options = simulation.Options{CLI: stackCLI, Stack: true}
+			}
+			simulation.Run(t, options, func(s *simulation.Installation) {
+				f := c.function
+				f.Name, f.Schedule = "report", simulation.Hourly
+				test(s, s.Deploy(&f))
 			})
 		})
 	}
