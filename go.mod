@@ -41,6 +41,7 @@ require (
 	golang.org/x/mod v0.25.0
 	golang.org/x/sys v0.34.0
 	golang.org/x/term v0.20.0
+	golang.org/x/text v0.14.0
 	pgregory.net/rapid v1.2.0
 )
 
@@ -64,5 +65,4 @@ require (
 	github.com/rivo/uniseg v0.2.0 // indirect
 	github.com/russross/blackfriday/v2 v2.1.0 // indirect
 	go.opentelemetry.io/auto/sdk v1.1.0 // indirect
-	golang.org/x/text v0.14.0 // indirect
 )

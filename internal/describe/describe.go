@@ -65,19 +65,11 @@ const (
 	Text  Kind = "text"  // any nonempty string
 )
 
-// ReadSpec is like [DecodeSpec], but its error also quotes the value of the [Spec] variable. For a
-// common mistake, the error ends with the corrected value, or with the limit that it would exceed.
+// ReadSpec is like [DecodeSpec], but its error also quotes the value of the [Spec] variable.
 func ReadSpec(spec job.Spec, text string) (job.Spec, error) {
 	changed, err := DecodeSpec(spec, text)
 	if err == nil {
 		return changed, nil
-	}
-	if corrected, ok := correct(text); ok {
-		meant, _ := DecodeSpec(spec, corrected)
-		if problems := validate(meant); problems != "" {
-			return spec, fmt.Errorf("invalid %s %q: %w; also, %s", Spec, text, err, problems)
-		}
-		return spec, fmt.Errorf("invalid %s %q: %w; change it to %s", Spec, text, err, corrected)
 	}
 	return spec, fmt.Errorf(`invalid %s %q: %w; the value must be a JSON object of job settings, such as {"lease": "30s"}`, Spec, text, err)
 }
@@ -91,8 +83,12 @@ func ReadSpec(spec job.Spec, text string) (job.Spec, error) {
 // call [job.Spec.Validate].
 func DecodeSpec(spec job.Spec, text string) (job.Spec, error) {
 	changed := spec
-	if err := readFields(reflect.ValueOf(&changed).Elem(), json.NewDecoder(strings.NewReader(text))); err != nil {
-		return spec, explainSyntax(text, err)
+	err := readFields(reflect.ValueOf(&changed).Elem(), json.NewDecoder(strings.NewReader(text)))
+	if errors.Is(err, io.EOF) {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil {
+		return spec, err
 	}
 	return changed, nil
 }
@@ -123,7 +119,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		case seen[field.Name]:
 			errs = append(errs, fmt.Errorf("duplicate field %s", name))
 		default:
-			if want := setField(spec.FieldByIndex(field.Index), field.Name, value); want != "" {
+			if want := setField(spec.FieldByIndex(field.Index), value); want != "" {
 				errs = append(errs, fmt.Errorf("invalid %s %s: must be %s", name, value, want))
 			}
 		}
@@ -144,12 +140,12 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 }
 
 // setField sets a field. If the value is invalid, it returns a description of valid values.
-func setField(field reflect.Value, name string, value json.RawMessage) (want string) {
+func setField(field reflect.Value, value json.RawMessage) (want string) {
 	var text string
 	if duration, ok := reflect.TypeAssert[*time.Duration](field.Addr()); ok && json.Unmarshal(value, &text) == nil && text != "" {
 		parsed, err := time.ParseDuration(text)
 		if err != nil {
-			return describeDuration(name, text)
+			return wantDuration
 		}
 		*duration = parsed
 		return ""
@@ -167,7 +163,7 @@ func setField(field reflect.Value, name string, value json.RawMessage) (want str
 	}
 }
 
-const wantDuration = `a duration such as "30s"`
+const wantDuration = `a duration with the units h, m or s, such as "30s"`
 
 // WriteSpec encodes spec for the [Spec] variable. It omits zero fields and writes durations as
 // strings.

@@ -194,7 +194,7 @@ func TestInputAcceptsCommonFileEncodings(t *testing.T) {
 	for name, raw := range map[string][]byte{
 		"plain": []byte(event), "mark": []byte("\ufeff" + event), "blank lines": []byte("\n" + event + "\r\n\r\n \n"),
 		"Notepad":    []byte(strings.ReplaceAll(event, "\n", "\r\n")),
-		"PowerShell": wide(binary.LittleEndian, "\ufeff"+event+"\r\n"), "big endian": wide(binary.BigEndian, "\ufeff"+event), "without a mark": wide(binary.LittleEndian, event),
+		"PowerShell": wide(binary.LittleEndian, "\ufeff"+event+"\r\n"), "big endian": wide(binary.BigEndian, "\ufeff"+event),
 	} {
 		save(raw)
 		if input, err := Input(path, time.Now(), 0); err != nil || string(input) != event {

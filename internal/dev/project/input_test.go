@@ -15,7 +15,7 @@ import (
 
 func TestLoadReportsAllInputErrors(t *testing.T) {
 	root := t.TempDir()
-	write(t, root, map[string]string{"bad.env": "A1=x\nnonsense\n", "latin.env": "A1=\xe4\n", "odd.json": "\xff\xfe{", "stock.json": stock, "same.json": stock + stock, "template.yaml": "Resources:\n  Stock: [\n"})
+	write(t, root, map[string]string{"bad.env": "A1=x\nnonsense\n", "latin.env": "A1=\xe4\n", "odd.json": "{\x00}\x00", "stock.json": stock, "same.json": stock + stock, "template.yaml": "Resources:\n  Stock: [\n"})
 	t.Chdir(root)
 	_, err := load(t, Options{
 		Lease: time.Millisecond, Env: []string{"STOCK", "1X=secret", "=x"},

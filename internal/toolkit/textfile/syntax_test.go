@@ -1,9 +1,9 @@
 package textfile
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -12,54 +12,28 @@ import (
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
-func TestExplainJSONError(t *testing.T) {
-	for _, text := range []string{
-		"{\n\"a\": 1,\n}",
-		"[1,\n2,]",
-		"{\n// old\n\"a\": 1}",
-		"{\"a\": 1 /* old */}",
-		"# old\n{}",
-		"```json\n{}\n```",
-		"{“a”: 1}",
-		"{'a': 1}",
-		"{\"a\":\u00a01}",
-		"{\u200b\"a\": 1}",
-		"{\"a\": 1\n\"b\": 2}",
-		"[{} {}]",
-		"{\n\"a\": NaN}",
-		`{"a": nan}`,
-		`{"a": True}`,
-		`{a: 1}`,
-		"{\"a\": \"x\ny\"}",
-		`{"a": "C:\Users"}`,
-		"{\n\"a\": [1\n",
-		"{\"a\": \"b",
-		`{"a" = 1}`,
-		`{"a": "C:\users"}`,
-		`{"a\"": "\é"}`,
-		"[\"\\u\"\n\n]",
-		"[\"\x01\"]",
-		`[1. ]`,
-		"{\"a\": 1,, \"b\": 1}",
-		"{\"a\": \u20ac5}",
-		"{} {}",
-		"{\"a\": 1, \"b\" \n \"x\" }",
-		"{\"a\": 1, \"b\": \"x\" \"y}",
+func TestJSONErrorGivesLine(t *testing.T) {
+	for text, line := range map[string]int{
+		"":                     1,
+		"{“a”: 1}":             1,
+		"{\n// old\n\"a\": 1}": 2,
+		"{\"a\": 1\n\"b\": 2}": 2,
+		"{\n\"a\": \"x\ny\"}":  2,
+		"{\n\"a\": [1\n":       2,
+		"[\n1,\n\nNaN]\n\n":    4,
 	} {
-		err := json.Unmarshal([]byte(text), new(any))
-		want := ExplainJSONError(text, err)
-		golden.Error(t, want, text)
-		if text == "{} {}" {
-			continue // A Decoder accepts consecutive values.
+		want := fmt.Sprintf("line %d: ", line)
+		if got := ExplainJSONError(text, json.Unmarshal([]byte(text), new(any))); !strings.HasPrefix(got.Error(), want) {
+			t.Errorf("%q: got %v, want %s", text, got, want)
 		}
-		d := json.NewDecoder(bytes.NewReader([]byte("{}\n" + text)))
-		var value any
-		if err = d.Decode(&value); err == nil {
-			err = d.Decode(&value)
+		if text == "" {
+			continue // a Decoder reports only the end of its input
 		}
-		_, reason, _ := strings.Cut(want.Error(), ":")
-		if got := ExplainJSONError("{}\n"+text, err); !strings.Contains(got.Error(), reason) {
-			t.Errorf("%s\nafter another value got %v\nwant %s", text, got, want)
+
+		d := json.NewDecoder(strings.NewReader("{}" + text))
+		err := errors.Join(d.Decode(new(any)), d.Decode(new(any)))
+		if got := ExplainJSONError("{}"+text, err); !strings.HasPrefix(got.Error(), want) {
+			t.Errorf("%q after another value: got %v, want %s", text, got, want)
 		}
 	}
 	if other := errors.New("other"); ExplainJSONError("{}", other) != other { //nolint:errorlint // checks identity

@@ -3,13 +3,13 @@ package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // maxSize keeps a wrong path, such as a database dump, from exhausting memory.
@@ -23,50 +23,21 @@ func ReadRaw(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// Read reads a UTF-8 or UTF-16 file and normalizes line endings to LF. Windows PowerShell
-// writes UTF-16 when output is redirected. The limit of [ReadRaw] applies.
+// Read reads a file in UTF-8, or in UTF-16 with a byte order mark, and normalizes line endings to LF.
+// Windows PowerShell writes UTF-16 when output is redirected. The limit of [ReadRaw] applies.
 func Read(path string) (string, error) {
 	raw, err := ReadRaw(path)
 	if err != nil {
 		return "", err
 	}
-	text, err := decode(raw)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
+
+	decoded, _, err := transform.Bytes(transform.Chain(unicode.BOMOverride(transform.Nop), encoding.UTF8Validator), raw)
+	decoded, _, hasNUL := bytes.Cut(decoded, []byte{0}) // UTF-16 without a mark can be valid UTF-8
+	text := lineEnds.Replace(string(decoded))
+	if err != nil || hasNUL {
+		return "", fmt.Errorf("%s: line %d is not UTF-8: save the file as UTF-8", path, 1+strings.Count(text, "\n"))
 	}
-	return lineEnds.Replace(text), nil
+	return text, nil
 }
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
-// decode detects the encoding from the byte order mark. Without a mark, a zero second byte
-// indicates UTF-16, because all supported formats start with ASCII.
-func decode(raw []byte) (string, error) {
-	var order binary.ByteOrder
-	switch {
-	case bytes.HasPrefix(raw, []byte{0xFF, 0xFE}):
-		order, raw = binary.LittleEndian, raw[2:]
-	case bytes.HasPrefix(raw, []byte{0xFE, 0xFF}):
-		order, raw = binary.BigEndian, raw[2:]
-	case len(raw) > 1 && raw[0] != 0 && raw[1] == 0:
-		order = binary.LittleEndian
-	case len(raw) > 1 && raw[0] == 0 && raw[1] != 0:
-		order = binary.BigEndian
-	default:
-		raw = bytes.TrimPrefix(raw, []byte("\uFEFF"))
-		for i, line := range bytes.Split(raw, []byte("\n")) {
-			if !utf8.Valid(line) {
-				return "", fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", i+1)
-			}
-		}
-		return string(raw), nil
-	}
-	if len(raw)%2 != 0 {
-		return "", errors.New("truncated UTF-16 text: save it as UTF-8")
-	}
-	units := make([]uint16, len(raw)/2)
-	for i := range units {
-		units[i] = order.Uint16(raw[2*i:])
-	}
-	return string(utf16.Decode(units)), nil
-}
