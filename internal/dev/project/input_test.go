@@ -44,7 +44,8 @@ func TestEnvFileIgnoresUnsupportedNames(t *testing.T) {
 	}
 }
 
-// The default .env file has the lowest precedence, and errors in it are only warnings.
+// The default .env file has the lowest precedence. An error in it stops the load, because a handler
+// would otherwise use its own defaults, which may be real services.
 func TestDefaultDotEnv(t *testing.T) {
 	root := t.TempDir()
 	t.Chdir(root)
@@ -62,9 +63,11 @@ func TestDefaultDotEnv(t *testing.T) {
 	if len(env) != 3 || env["TOKEN"] != "a" {
 		t.Errorf("environment with an oversized .env = %v", env)
 	}
-	write(t, root, map[string]string{".env": "nonsense"})
-	if in, err := o.readInput(newFileCache()); err != nil || in.dotEnvNote(".env", []Function{{Env: in.env}}) != "" || len(in.notes) != 1 || !strings.Contains(in.notes[0], ".env: line 1:") {
-		t.Errorf("%+v, %v", in, err)
+	for _, line := range []string{"TOKEN", "TOKEN: 1", "TOKEN=made$$up", "set -a"} {
+		write(t, root, map[string]string{".env": "SHOP_URL=http://mine\n" + line})
+		if _, err := o.readInput(newFileCache()); err == nil || !strings.Contains(err.Error(), ".env: line 2:") {
+			t.Errorf("%s: got %v, want an error with the line number", line, err)
+		}
 	}
 	if err := errors.Join(os.Remove(".env"), os.Mkdir(".env", 0o700)); err != nil {
 		t.Fatal(err)

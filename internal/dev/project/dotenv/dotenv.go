@@ -61,17 +61,18 @@ func (p *parser) statement(text string) (rest string, err error) {
 	}
 	name, value, is := strings.Cut(first, "=")
 	name = strings.TrimSpace(name)
-	if bare, exported := strings.CutPrefix(name, "export "); exported {
-		name = strings.TrimSpace(bare)
-	}
+	name, exported := strings.CutPrefix(name, "export ")
+	name = strings.TrimSpace(name)
 	if !is || !nameForm.MatchString(name) {
 		return "", errors.New("expected NAME=VALUE")
 	}
 	if v := strings.TrimLeft(value, " \t"); strings.HasPrefix(v, `"`) || strings.HasPrefix(v, "'") {
 		_, lines, _ := strings.Cut(text, "=")
 		value, after, err = p.quoted(strings.TrimLeft(lines, " \t"))
+	} else if value = strings.TrimSpace(comment.ReplaceAllString(value, "")); exported && assignment.MatchString(value) {
+		err = errors.New("only a shell reads a second variable after export: put each variable on its own line, or quote the value")
 	} else {
-		value, err = p.expand(strings.TrimSpace(comment.ReplaceAllString(value, "")), false)
+		value, err = p.expand(value, false)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
@@ -82,6 +83,9 @@ func (p *parser) statement(text string) (rest string, err error) {
 
 // comment matches a comment after an unquoted value.
 var comment = regexp.MustCompile(`[ \t]+#.*$`)
+
+// assignment matches a second variable in an unquoted value.
+var assignment = regexp.MustCompile(`[ \t][A-Za-z_]\w*=`)
 
 // quoted parses a value that starts with a quote.
 func (p *parser) quoted(text string) (value, rest string, err error) {
