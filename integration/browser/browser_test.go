@@ -49,7 +49,7 @@ func startSamples(t *testing.T, speed float64) string {
 	out, in := io.Pipe()
 	o := playground.Options{
 		Project: *repository, Listen: "127.0.0.1:0", Speed: speed, Out: in,
-		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: shop,
+		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: []string{shop},
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

@@ -39,7 +39,7 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 	if err != nil || lease != 7*time.Second {
 		t.Errorf("the lease is %s, %v", lease, err)
 	}
-	if with := cmd.Flag("with").Value.String(); with != "go run ./mock" {
+	if with := cmd.Flag("with").Value.String(); with != "[go run ./mock]" {
 		t.Errorf("--with = %q, want go run ./mock", with)
 	}
 	var windows []byte // as PowerShell writes it
@@ -50,7 +50,7 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	fresh, _, _ := newRoot(Console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
-	if err := readFlags(fresh, file); err != nil || fresh.Flag("with").Value.String() != "go run ./mock" {
+	if err := readFlags(fresh, file); err != nil || fresh.Flag("with").Value.String() != "[go run ./mock]" {
 		t.Errorf("%v, %q", err, fresh.Flag("with").Value)
 	}
 	if err := os.WriteFile(file, []byte("--fresh\n--json\n--off invoices,backup\n--off report"), 0o600); err != nil {

@@ -141,9 +141,8 @@ type Progress struct {
 	Waits  func(until time.Time)           // see [Follow.Waits]
 }
 
-// SimulateDates runs the job for each tick in d. The Options.With command, if any, runs
-// concurrently. SimulateDates returns a [StoppedError] at the first tick that does not
-// complete.
+// SimulateDates runs the job for each tick in d. It first starts the Options.With commands,
+// unless they are running.
 func (p *Playground) SimulateDates(ctx context.Context, job string, d Dates, progress Progress) error {
 	if p.options.Profile != nil {
 		return ErrDatesWithProfile
@@ -152,8 +151,10 @@ func (p *Playground) SimulateDates(ctx context.Context, job string, d Dates, pro
 	if err != nil {
 		return err
 	}
-	p.withSidecar(ctx, func() { err = p.simulateTicks(ctx, job, ticks, progress) })
-	return err
+	if err := p.awaitWith(); err != nil {
+		return err
+	}
+	return p.simulateTicks(ctx, job, ticks, progress)
 }
 
 func (p *Playground) simulateTicks(ctx context.Context, job string, ticks []time.Time, progress Progress) error {

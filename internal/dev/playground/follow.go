@@ -39,7 +39,7 @@ type Invocation struct {
 }
 
 // Finish invokes a job's function and, if the job has FinishWithin, runs the continuations.
-// The Options.With command, if any, runs concurrently.
+// It first starts the Options.With commands, unless they are running.
 //
 // Finish returns the first failed invocation. If none failed, it returns the invocation that
 // completed the tick. If the tick is unfinished, it returns the last invocation.
@@ -52,8 +52,10 @@ func (p *Playground) Finish(ctx context.Context, job string, input []byte, f Fol
 			return result, err
 		}
 	}
-	p.withSidecar(ctx, func() { result, err = c.run(ctx, ctx, input) })
-	return result, err
+	if err := p.awaitWith(); err != nil {
+		return result, err
+	}
+	return c.run(ctx, ctx, input)
 }
 
 // lockTableOf returns a job's lock table, which the user's variables can override.

@@ -314,13 +314,3 @@ func (p *Playground) deliver(job string, tick events.Tick, copies int) ([]string
 	}
 	return p.Lambda.InvokeAsync(j.function, payload, copies)
 }
-
-// withSidecar calls the given function while the Options.With command runs.
-func (p *Playground) withSidecar(ctx context.Context, do func()) {
-	working, stop := context.WithCancel(ctx)
-	var with sync.WaitGroup
-	defer with.Wait()
-	defer stop()
-	p.startWith(working, &with)
-	do()
-}

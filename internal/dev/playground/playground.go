@@ -69,8 +69,9 @@ type Options struct {
 	// Profile, if set, receives requests for services that are not emulated. It disables all
 	// schedules, because the account's deployed jobs do not share the local locks.
 	Profile *cloud.Profile
-	// With is an optional shell command that runs concurrently with the jobs.
-	With string
+	// With lists shell commands that run concurrently with the jobs. If one fails, the playground
+	// stops with [ErrWithFailed].
+	With []string
 	// OnLambdaEvent and OnRequest, if set, are called after the board is updated.
 	OnLambdaEvent func(lambda.Event)
 	OnRequest     func(endpoint.Call)
@@ -80,7 +81,7 @@ type Options struct {
 	// Out receives the web UI's address and job status messages.
 	Out    io.Writer
 	Format Format
-	// WithOut receives the output of the With command. The default is Out.
+	// WithOut receives the output of the With commands. The default is Out.
 	WithOut io.Writer
 }
 
@@ -113,6 +114,8 @@ type Playground struct {
 	ready    chan struct{} // closed when startup completes
 	fail     context.CancelCauseFunc
 
+	awaitWith func() error // calls startWith once, and returns its result
+
 	lockTable *lockkit.LockTable
 	observing atomic.Bool // set by StartObserver
 
@@ -130,14 +133,15 @@ type Playground struct {
 }
 
 // Open starts everything except the schedules. The returned context derives from ctx and is
-// also canceled, with a cause, if an external DynamoDB stops responding. If Open succeeds, the
-// caller must call Close.
+// also canceled, with a cause, if an external DynamoDB stops responding or a With command fails.
+// If Open succeeds, the caller must call Close.
 func Open(ctx context.Context, o Options) (*Playground, context.Context, error) {
 	o.Out = Shared(o.Out)
 	o.ObserverPeriod = cmp.Or(o.ObserverPeriod, ObserverPeriod)
 	if o.WithOut == nil {
 		o.WithOut = o.Out
 	}
+	o.WithOut = Shared(o.WithOut)
 	p := &Playground{options: o, ready: make(chan struct{}), messages: make(chan Message, 100), schedules: map[string]context.CancelFunc{}}
 	p.current.Store(newJobs(o.Functions))
 	p.Board = board.New(o.Functions, max(o.Speed, 1))
@@ -151,6 +155,7 @@ func Open(ctx context.Context, o Options) (*Playground, context.Context, error) 
 	p.Board.SetSetup(o.Setup)
 	ctx, p.fail = context.WithCancelCause(ctx)
 	p.start = func(work func(context.Context)) { p.started.Go(func() { work(ctx) }) }
+	p.awaitWith = sync.OnceValue(func() error { return p.startWith(ctx) })
 	if err := p.open(ctx); err != nil {
 		return nil, ctx, errors.Join(err, p.Close(context.WithoutCancel(ctx)))
 	}

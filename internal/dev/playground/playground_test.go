@@ -168,7 +168,7 @@ func TestTourExplainsRunWithoutWrite(t *testing.T) {
 func TestWithCommandLifecycle(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "printed")
 	o := stockOptions(t)
-	o.With = "echo $STOCK_TABLE $AWS_ENDPOINT_URL $AWS_PROFILE >" + file + "; sleep 300 & wait"
+	o.With = []string{"echo $STOCK_TABLE $AWS_ENDPOINT_URL $AWS_PROFILE >" + file + "; sleep 300 & wait"}
 	t.Setenv("AWS_PROFILE", "production")
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

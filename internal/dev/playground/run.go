@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
-	"net/url"
 	"os"
 	"os/exec"
 	"runtime"
@@ -16,10 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/loopback"
 	"github.com/solotick/solotick/internal/dev/project"
-	"github.com/solotick/solotick/internal/toolkit/group"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
@@ -60,6 +55,14 @@ func Run(ctx context.Context, o Options) (err error) {
 		err = errors.Join(err, p.Close(context.WithoutCancel(ctx)))
 	}()
 
+	// failure returns why the playground has stopped by itself: a --with command or the external DynamoDB has failed.
+	failure := func() error {
+		if caller.Err() != nil {
+			return nil
+		}
+		return context.Cause(ctx)
+	}
+
 	p.start(p.expireItems)
 	p.start(p.watchLocks)
 
@@ -87,7 +90,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 
 	p.start(p.printMessages)
-	p.startWith(ctx, &p.started)
+	if p.awaitWith() != nil {
+		return failure()
+	}
 	p.StartObserver() //nolint:contextcheck // the observer runs until the playground closes
 	for _, j := range p.jobs().current {
 		p.startSchedule(ctx, j.Spec, true)
@@ -95,15 +100,13 @@ func Run(ctx context.Context, o Options) (err error) {
 	changes.Go(func() { p.followChanges(ctx) })
 
 	if len(o.Command.Args) > 0 {
-		return p.runCommand(ctx)
+		err := p.runCommand(ctx)
+		return cmp.Or(failure(), err)
 	}
 
 	<-ctx.Done()
 	p.print(Message{Event: "stopping", Text: "\nShutting down."})
-	if caller.Err() == nil { // the external DynamoDB stopped responding
-		return context.Cause(ctx)
-	}
-	return nil
+	return failure()
 }
 
 // CanDebug reports whether the Lambda emulator can detect a debugger on this platform.
@@ -236,74 +239,4 @@ func (p *Playground) commandEnvironment() []string {
 		}
 	}
 	return append(env, "SOLOTICK_STACK="+stack)
-}
-
-// withStartTimeout is how long the --with command has to start listening, including any
-// compile time.
-const withStartTimeout = 20 * time.Second
-
-// startWith starts the --with command, which runs until ctx is canceled. It waits until every
-// local address in the jobs' environment variables accepts connections.
-func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
-	if p.options.With == "" {
-		return
-	}
-	waiting, stop := context.WithTimeout(ctx, withStartTimeout)
-	defer stop()
-	running.Go(func() {
-		if err := p.runWith(ctx); err != nil && ctx.Err() == nil {
-			p.warn(fmt.Sprintf("--with command %s: %v", p.options.With, err))
-			stop()
-		}
-	})
-	for _, address := range p.serviceAddresses() {
-		for !isListening(waiting, address) {
-			if !wait.For(waiting, 50*time.Millisecond) {
-				if errors.Is(waiting.Err(), context.DeadlineExceeded) {
-					p.warn("a job's environment refers to " + address + ", but nothing is listening there")
-				}
-				return
-			}
-		}
-	}
-}
-
-// keepGroup is a script that keeps the shell alive after the command succeeds. Background
-// processes that the command started can then be stopped through the shell's process group.
-const keepGroup = `/bin/sh -c "$1" && exec sleep 2147483647`
-
-func (p *Playground) runWith(ctx context.Context) error {
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", keepGroup, "solotick-with", p.options.With)
-	cmd.Env = p.commandEnvironment()
-	cmd.Stdout = p.options.WithOut
-	cmd.Stderr = p.options.WithOut
-	cmd.WaitDelay = 2 * time.Second
-	end := group.Own(cmd)
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	defer group.Guard(cmd.Process.Pid)() // stops the command's process group if solotick is killed
-	defer end()
-	return cmd.Wait()
-}
-
-// serviceAddresses returns the local addresses found in the functions' variables.
-func (p *Playground) serviceAddresses() (all []string) {
-	for _, f := range p.options.Functions {
-		for _, value := range f.Env {
-			if u, err := url.Parse(value); err == nil && u.Port() != "" && loopback.Is(u.Hostname()) && !slices.Contains(all, u.Host) {
-				all = append(all, u.Host)
-			}
-		}
-	}
-	return all
-}
-
-func isListening(ctx context.Context, address string) bool {
-	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return false
-	}
-	_ = conn.Close() // only the connection was tested
-	return true
 }
