@@ -2,16 +2,21 @@ package cli
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 	"unicode/utf16"
 
+	"github.com/spf13/cobra"
+
 	"github.com/solotick/solotick/internal/repo/golden"
+	"github.com/solotick/solotick/internal/repo/seed"
 )
 
 func TestCommandLineOverridesFlagsFile(t *testing.T) {
@@ -75,6 +80,18 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 		"--shema x",
 		"--lease soon",
 		"--profile dev",
+		"--scenario",
+		"--env AA=1 --env BB=2",
+		"--timeout 1m --env AA=1", // up ignores --timeout
+		"--fresh --debug",
+		"--env AA=1 \\\n--env BB=2",
+		"--with go run ./mock \\",
+		"--env AA=Order #1",
+		"--env AA=$HOME/x",
+		`--env AA="x/${HOME}"`,
+		"--env AA=“Shop Team”",
+		"--env\u00a0AA=1",
+		"–env AA=1",
 	} {
 		if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
 			t.Fatal(err)
@@ -91,6 +108,13 @@ func TestFlagsFileStripsQuotesAndComments(t *testing.T) {
 		`--env GREETING='a "b" $c'  # for it`: `GREETING=a "b" $c`,
 		`--env COLOUR=#fff # background`:      "COLOUR=#fff",
 		`--env=LIMITS={"a": 1}`:               `LIMITS={"a": 1}`,
+		`--env LIMIT=1 # don't change`:        "LIMIT=1",
+		`--env NAME=O'Brien # it's --fine`:    "NAME=O'Brien",
+		`--env OPTIONS=--inspect`:             "OPTIONS=--inspect",
+		`--env OPTIONS="--a --b #1"`:          "OPTIONS=--a --b #1",
+		`--env 'DIR=C:\data\'`:                `DIR=C:\data\`,
+		`--env DIR='$HOME/${A}'`:              `DIR=$HOME/${A}`,
+		`--env PASSWORD=made$up`:              `PASSWORD=made$up`,
 		`--env PAIR="a" "b"`:                  `PAIR="a" "b"`,
 		`--env PATTERN="a\.b$"`:               `PATTERN=a\.b$`,
 		`--env RUN=sh -c 'echo # "a"'`:        `RUN=sh -c 'echo # "a"'`,
@@ -101,6 +125,71 @@ func TestFlagsFileStripsQuotesAndComments(t *testing.T) {
 	}
 	if got := inFlagsFile(t, `--schema "my tables.json" # of the shop`, "schema"); !slices.Equal(got, []string{"my tables.json"}) {
 		t.Errorf("the schema is %q", got)
+	}
+}
+
+func TestFlagsFileKeepsFlagsOfCommand(t *testing.T) {
+	const command = "go run ./mock --port 7071"
+	if got := inFlagsFile(t, "--with "+command+" # the shop's mock", "with"); !slices.Equal(got, []string{command}) {
+		t.Errorf("got %q, want %s", got, command)
+	}
+}
+
+func TestFlagsFileReadsAnyQuotedValue(t *testing.T) {
+	random := seed.Rand(t)
+	parts := []string{"a", "é", " ", "\u00a0", "#", "--env", "=", `\`, "$1", "“", "”", "'", `"`}
+	for range 2000 {
+		quote := parts[len(parts)-1-random.IntN(2)]
+		var text string
+		for range random.IntN(8) {
+			text += strings.ReplaceAll(parts[random.IntN(len(parts))], quote, "")
+		}
+
+		line := "--env AA=" + quote + text + quote + []string{"", " # note", " #note --x", " # it's"}[random.IntN(4)]
+		if _, value, _, err := parseFlag(line); err != nil || value != "AA="+text {
+			t.Fatalf("%s: got %q, %v", line, value, err)
+		}
+	}
+}
+
+func TestInvokeAppliesOrRejectsItsFlagsInFile(t *testing.T) {
+	w := newWorld(t)
+	t.Chdir(t.TempDir())
+	for line, want := range map[string]string{
+		"--timeout 25h":     "invalid --timeout",
+		"--timeout 0s":      "invalid --timeout",
+		"--from 2026-01-01": "line 1: --from",
+		"--to 2026-01-01":   "line 1: --to",
+		"--crash":           "line 1: --crash",
+		"--yes":             "line 1: --yes",
+		"--stack shop":      "line 1: --stack",
+		"--timeout 2m\n--speed 30\n--fresh\n--scenario": "Go module", // valid, so the error is about the missing job
+	} {
+		if err := os.WriteFile(flagsFile, []byte(line), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		w.want(exitCannotRun, "invoke report", want)
+	}
+}
+
+func TestWithAddsToEarlierCommandsUnlessEmpty(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile(flagsFile, []byte("--with a\n--with b"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for args, want := range map[string]string{"--with=c --with=d": "a b c d", "--with=": "", "--with= --with=c": "c"} {
+		cmd := &cobra.Command{}
+		cmd.Flags().String("profile", "", "")
+		cmd.Flags().String("region", "", "")
+		var r repository
+		r.bind(cmd)
+		if err := errors.Join(cmd.ParseFlags(strings.Fields(args)), r.check(cmd)); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(r.with, " "); got != want {
+			t.Errorf("%s: got %q, want %q", args, got, want)
+		}
 	}
 }
 
