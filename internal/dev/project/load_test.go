@@ -151,3 +151,37 @@ func TestLoadSkipsAndReportsBrokenJobs(t *testing.T) {
 		t.Errorf("from a subdirectory: %v", err)
 	}
 }
+
+func TestOnlyStartsNoOtherJob(t *testing.T) {
+	marker := filepath.Join(t.TempDir(), "started")
+	module(t, map[string]string{
+		"daily_report/main.go": mainSource("", jobJSON("daily-report")),
+		"backup/main.go":       mainSource("", jobJSON("export")) + "\nfunc init() { mark() }\n",
+		"backup/mark.go":       "package main\n\nimport \"os\"\n\nfunc mark() { os.WriteFile(`" + marker + "`, nil, 0o600) }\n",
+		"export/main.go":       mainSource("", jobJSON("nightly")),
+	})
+	cache := t.TempDir()
+
+	for _, c := range []struct {
+		job          string
+		startsBackup bool
+	}{
+		{"daily-report", false},
+		{"export", true}, // the directory with this name has another job
+		{"nightly", true},
+	} {
+		p, err := load(t, Options{Only: c.job, Cache: cache})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(p.Functions) != 1 || p.Functions[0].Spec.Name != c.job {
+			t.Errorf("%s: got %+v", c.job, p.Functions)
+		}
+		if started := os.Remove(marker) == nil; started != c.startsBackup {
+			t.Errorf("%s: started backup: %t, want %t", c.job, started, c.startsBackup)
+		}
+		if err := p.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
