@@ -1,23 +1,24 @@
 package invoke
 
 import (
-	"bytes"
-	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/logline"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// afterResult matches the lines that can come between a run's result and the response: the runtime's copy of an error,
+// nearResult matches the lines that can surround a run's result, just before the response: the runtime's copy of an error,
 // the Go runtime's exit after a panic, and the warning about events that a slow machine has dropped.
-var afterResult = regexp.MustCompile("errorMessage|resulted in a panic|events not published")
+var nearResult = regexp.MustCompile("errorMessage|resulted in a panic|events not published")
 
 // logPrinter prints a function's log. It drops the last lines of an invocation if they only
 // repeat the response: solotick logs each result, and the Lambda runtime logs each error again.
@@ -34,12 +35,11 @@ func (p *logPrinter) observe(e lambda.Event) {
 	switch e.Kind {
 	case lambda.EventLog:
 		line, _ := logline.Read(e.Line)
-		followsResult := line.Result == nil && afterResult.MatchString(e.Line)
-		if !followsResult {
-			p.flush(e.Environment, nil)
+		if line.Result != nil && slices.ContainsFunc(p.pending[e.Environment], isResult) {
+			p.flush(e.Environment, nil) // only an invocation's last run can repeat its response
 		}
 		p.pending[e.Environment] = append(p.pending[e.Environment], e.Line)
-		if line.Result == nil && !followsResult {
+		if line.Result == nil && !nearResult.MatchString(e.Line) {
 			p.flush(e.Environment, nil)
 		}
 	case lambda.EventEnded:
@@ -56,6 +56,11 @@ func (p *logPrinter) observe(e lambda.Event) {
 		fmt.Fprintf(p.out, "Waiting for a debugger: run dlv attach %d, or attach your editor to process %d, and then continue.\n", e.PID, e.PID)
 	default:
 	}
+}
+
+func isResult(raw string) bool {
+	line, _ := logline.Read(raw)
+	return line.Result != nil
 }
 
 // flush prints the pending lines that do not repeat the response. The response may be nil.
@@ -103,9 +108,23 @@ func repeats(raw string, line logline.Line, response lambda.Result) bool {
 		_, value, isPanic := strings.Cut(result.Error, "panicked: ")
 		return isPanic && errtext.IsMaskedIn(value, response.ErrorMessage)
 	case result != nil:
-		return result.Error != "" && errtext.IsMaskedIn(result.Error, response.ErrorMessage)
+		text := response.ErrorMessage
+		if result.Outcome == singleton.Failed && result.Warning == "" { // the layer logs the error's type too
+			text = response.FunctionError + ": " + text
+		}
+		return result.Error != "" && errtext.IsMaskedIn(result.Error, text)
 	default:
-		payload := string(bytes.TrimSpace(response.Payload))
-		return payload != "" && strings.HasSuffix(cmp.Or(line.Message, raw), payload)
+		return endsWithError(raw, response) || endsWithError(line.Message, response)
 	}
+}
+
+// endsWithError reports whether text ends with a runtime's JSON report of the response's error.
+func endsWithError(text string, response lambda.Result) bool {
+	_, fields, _ := strings.Cut(text, "{")
+
+	var report runtimeapi.Report
+	if err := json.Unmarshal([]byte("{"+fields), &report); err != nil {
+		return false
+	}
+	return report == runtimeapi.Report{Type: response.FunctionError, Message: response.ErrorMessage}
 }

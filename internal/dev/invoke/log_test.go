@@ -23,6 +23,28 @@ func TestLogOmitsMaskedCopyOfResponse(t *testing.T) {
 	}
 }
 
+// Behind the layer, the runtime logs the error before the run ends.
+func TestLogOmitsRuntimesCopyOfResponse(t *testing.T) {
+	const report = `"errorType":"TypeError","errorMessage":"dial redis://:hunter2@cache"`
+	for name, logged := range map[string]string{
+		"JSON":   `{"level":"ERROR",` + report + `,"stackTrace":["app.py:4"]}`,
+		"nested": `{"level":"ERROR","message":{` + report + `}}`,
+		"text":   "ERROR\tInvoke Error \t{" + report + "}",
+	} {
+		const own = `{"errorType":"TypeError","errorMessage":"an error that the handler has caught"}`
+		var out strings.Builder
+		p := logPrinter{out: &out, pending: map[string][]string{}}
+		for _, line := range []string{own, logged, `{"message":"run ended","job":"a","outcome":"failed","error":"TypeError: dial redis://:***@cache"}`} {
+			p.observe(lambda.Event{Kind: lambda.EventLog, Line: line})
+		}
+		p.observe(lambda.Event{Kind: lambda.EventEnded, Result: &lambda.Result{FunctionError: "TypeError", ErrorMessage: "dial redis://:hunter2@cache"}})
+
+		if got := out.String(); got != own+"\n" {
+			t.Errorf("%s: got %s, want only the handler's line", name, got)
+		}
+	}
+}
+
 func TestLogKeepsErrorThatDiffersFromResponse(t *testing.T) {
 	var out strings.Builder
 	p := logPrinter{out: &out, pending: map[string][]string{}}
