@@ -46,7 +46,7 @@ func TestGoJobRecipes(t *testing.T) {
 	a.editFile("refill/main.go", `"100"`, "quota.Credits")
 
 	a.writeFile(".env", "PASSWORD=local")
-	for _, command := range []string{"sam deploy", "sam deploy -t template.yaml", "sam package --resolve-s3"} {
+	for _, command := range []string{"sam deploy", "sam deploy -t template.yaml", "sam package --resolve-s3", "(sam build && sam deploy)"} {
 		a.wantToolError("sam", command, "does not exist") // instead of uploading the source
 	}
 
