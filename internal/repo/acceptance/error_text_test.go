@@ -137,7 +137,7 @@ func TestMaskingKeepsFailedItem(t *testing.T) {
 		s.Want(exitFailed, "why report", "app:***@db", `(item "`+key+`")`, "--skip-item")
 		s.Want(exitOK, "history report --json", key)
 
-		ran := s.Invoke("report", []byte("{}"))
+		ran := s.Invoke("report", []byte(`{"tick": "2000-01-03T03:00:00Z"}`))
 		if !strings.Contains(fmt.Sprint(ran.Err), errWithPassword.Error()) {
 			s.Errorf("the returned error changed: %v", ran.Err)
 		}
