@@ -134,9 +134,9 @@ func (tr *trial) run(s setup, order []part) {
 	tr.exportPages(10-len(tr.pages), functions)
 	tr.check(os.Remove(filepath.Join(tr.dir, "failing-fault")))
 	s.deliver("failing", tr.ticks[2], false) // Lambda's retry
-	tr.followAdvice("late")
+	tr.followAdvice("late", 1)
 	if slices.Contains(tr.daily, "missed") {
-		tr.followAdvice("missed")
+		tr.followAdvice("missed", 0) // its newest tick is completed
 	}
 	tr.wantMessages("failing recovered", "late recovered")
 	tr.want(0, tr.flags+" status --check")
@@ -225,10 +225,10 @@ func (tr *trial) exportPages(count int, build release) {
 }
 
 // followAdvice runs the command that `solotick why` prints for a job, and confirms it.
-func (tr *trial) followAdvice(job string) {
+func (tr *trial) followAdvice(job string, whyCode int) {
 	tr.Helper()
 	var why struct{ Command string }
-	tr.check(json.Unmarshal([]byte(tr.solotick(1, strings.Fields(tr.flags+" why --json "+job)...)), &why))
+	tr.check(json.Unmarshal([]byte(tr.solotick(whyCode, strings.Fields(tr.flags+" why --json "+job)...)), &why))
 
 	arguments, found := strings.CutPrefix(why.Command, "solotick ")
 	if !found {
