@@ -9,8 +9,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// initialBackoff is the delay before the first retry of a request made under the lease.
-const initialBackoff = 50 * time.Millisecond
+const (
+	// initialBackoff is the delay before the first retry of a request made under the lease.
+	initialBackoff = 50 * time.Millisecond
+	// maxBackoff is the longest delay between two attempts of a release.
+	maxBackoff = time.Second
+)
 
 // budget divides a run's time. Each phase must end a part of the reserve before the deadline:
 //

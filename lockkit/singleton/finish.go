@@ -87,8 +87,7 @@ func (f *finisher) planEnding(w workResult) ending {
 // releaseOrHandOver releases the lock, or keeps it and sets out.next. invalidPending is set if an
 // invalid queued tick remains on the item.
 //
-// Unlike [lockkit.Lease.Release], it retries every error for the whole reserve, because a
-// finished tick runs again if its release is not applied.
+// Unlike [lockkit.Lease.Release], it retries every error until [finisher.releaseEnd].
 func (f *finisher) releaseOrHandOver(ctx context.Context, out *finishResult) (invalidPending, err error) {
 	if f.end.takesQueued && f.end.plan.Backlog() {
 		out.next = f.handOver(ctx, f.end.plan.Next)
@@ -98,21 +97,21 @@ func (f *finisher) releaseOrHandOver(ctx context.Context, out *finishResult) (in
 		f.end.takesQueued = false
 	}
 
-	deadline := f.budget.releaseEnd(time.Now())
+	began := time.Now()
 	delay := initialBackoff
 	for {
 		f.ext.setEnding(f.end)
-		bounded, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+		bounded, cancel := context.WithDeadline(context.WithoutCancel(ctx), f.releaseEnd(ctx, began))
 		err = f.lease.Release(bounded)
 		_, gone := errors.AsType[*lockkit.EndedError](err)
 		pending, queued := errors.AsType[*pendingError](err)
 		retryable := err != nil && !gone && !queued
-		retry := retryable && wait.For(bounded, delay)
+		retry := retryable && wait.For(bounded, delay) && time.Now().Before(f.releaseEnd(ctx, began))
 		cancel()
 
 		switch {
 		case retry:
-			delay *= 2
+			delay = min(2*delay, maxBackoff)
 			continue
 		case !queued:
 			return invalidPending, err
@@ -129,9 +128,20 @@ func (f *finisher) releaseOrHandOver(ctx context.Context, out *finishResult) (in
 		}
 
 		// The next attempt has a different condition, so reset the backoff.
-		deadline = f.budget.releaseEnd(time.Now())
+		began = time.Now()
 		delay = initialBackoff
 	}
+}
+
+// releaseEnd returns the deadline for a release that began at the given time. Finished work runs again if its
+// release is not applied, so that release may take a lease, unless the caller cancels or runs out of time.
+func (f *finisher) releaseEnd(ctx context.Context, began time.Time) time.Time {
+	usual := f.budget.releaseEnd(began)
+	extended := f.budget.limit(began.Add(f.spec.Lease), f.budget.reserve)
+	if f.end.record.Outcome == string(Completed) && ctx.Err() == nil && extended.After(usual) {
+		return extended
+	}
+	return usual
 }
 
 // handOver completes the current tick and starts the next with one renewal. It returns nil unless
@@ -163,9 +173,9 @@ func (f *finisher) handOver(ctx context.Context, tick time.Time) (next *turn) {
 }
 
 // verdictAfterRelease returns the final outcome, given the release's error. It keeps the
-// handler's outcome with two exceptions. A takeover changes Completed to Lost, and a Commit
-// that turns out to be applied changes any outcome to Completed. The retried argument is true if
-// an earlier release attempt may have been applied.
+// handler's outcome with two exceptions. A takeover that the first attempt finds changes Completed to
+// Lost, and a Commit that turns out to be applied changes any outcome to Completed. The retried
+// argument is true if the release took several attempts, of which an earlier one may have been applied.
 func (f *finisher) verdictAfterRelease(w workResult, err error, retried bool) verdict {
 	ended, gone := errors.AsType[*lockkit.EndedError](err)
 	committed := w.run.completedByCommit()
@@ -186,6 +196,8 @@ func (f *finisher) verdictAfterRelease(w workResult, err error, retried bool) ve
 		return verdict{w.outcome, cmp.Or(w.err, error(ended))}
 	case completed && gone && retried && f.completedSince():
 		f.res.warn("the release got no response, but this run or a later one completed the tick: " + ended.Error())
+	case completed && gone && retried && ended.Reason == lockkit.ReasonTakenOver: // the lease was valid when the handler returned, so the work is done
+		f.res.warn("the handler succeeded, but the lock was taken over during the release, so the tick may run again: " + ended.Error())
 	case completed && gone:
 		return verdict{Lost, fmt.Errorf("the handler returned nil, but the lease was lost before the release: %w", ended)}
 	case completed && hasTick && !committed:

@@ -117,8 +117,8 @@ func TestReleaseTimeoutIsCompletedButNotMarked(t *testing.T) {
 		if res.Marked || !strings.Contains(res.Warning, "may run again") {
 			t.Errorf("%+v", res)
 		}
-		if took := time.Since(begin); took != 2*time.Second {
-			t.Errorf("tried for %s, want the reserve", took)
+		if took := time.Since(begin); took != spec.Lease {
+			t.Errorf("tried for %s, want the lease", took)
 		}
 		if line := log.one(t); line["level"] != "WARN" || line["marked"] != false || line["warning"] == "" {
 			t.Errorf("line %v", line)
@@ -129,16 +129,42 @@ func TestReleaseTimeoutIsCompletedButNotMarked(t *testing.T) {
 	})
 }
 
-func TestReleaseRetriesForWholeReserve(t *testing.T) {
+func TestReleaseRetriesEveryErrorForLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		remove := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultError, Code: "AccessDeniedException"})
-		time.AfterFunc(1500*time.Millisecond, remove)
+		time.AfterFunc(spec.Lease-1500*time.Millisecond, remove)
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if !res.Marked || !w.doneTick().Equal(w.due) {
 			t.Errorf("%+v", res)
 		}
 	})
+}
+
+func TestReleaseGivesUpBeforeLeaseEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		works  time.Duration
+		result error
+		want   time.Duration
+	}{
+		"after a failure":   {result: errBoom, want: 2 * time.Second},
+		"near the deadline": {works: spec.Timeout - 5*time.Second, want: spec.Timeout - 2*time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				begin := time.Now()
+				_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
+					time.Sleep(c.works)
+					w.db.Inject(locktest.Fault{Count: -1, Kind: locktest.FaultBlackHole})
+					return c.result
+				})
+
+				if took := time.Since(begin); took != c.want {
+					t.Errorf("returned after %s, want %s", took, c.want)
+				}
+			})
+		})
+	}
 }
 
 func TestReleaseEndsBeforeTheDeadline(t *testing.T) {
