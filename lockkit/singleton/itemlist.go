@@ -22,6 +22,8 @@ type itemList struct {
 	keys []string
 	more bool
 	next string // the next page's token
+
+	keyAt func(i int) string // returns the current key of an item, which Handle can have moved
 }
 
 // resumeItems returns the position at which the run's loop starts.

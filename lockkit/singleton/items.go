@@ -65,8 +65,8 @@ type Loop[T any] struct {
 	// run, and the next run starts with the same item. Keep an item in its tick's list until it
 	// succeeds, because the loop cannot retry an item that is no longer listed.
 	//
-	// Handle must not remove or reorder the listed items, as slices.Delete does. [Items] does not
-	// copy the slice, so it would miss items, and give others the wrong idempotency key.
+	// Handle may edit the items that follow, but not their keys. If it removes or reorders them, as
+	// slices.Delete does, the run fails before the first item that has moved.
 	//
 	// Pass the idempotency key to the API that you call. It has the form of a UUID, and depends on
 	// the lock table, the job, the tick and the item's key. A forced rerun gets the same keys, unless
@@ -172,9 +172,10 @@ func runLists[T any](ctx context.Context, l *itemLoop, loop Loop[T]) error {
 			return err
 		}
 
+		list.keyAt = func(i int) string { return loop.Key(items[i]) }
 		list.keys = make([]string, len(items))
-		for i, item := range items {
-			list.keys[i] = loop.Key(item)
+		for i := range items {
+			list.keys[i] = list.keyAt(i)
 		}
 		if err := l.runList(ctx, list, func(i int) error { return loop.Handle(ctx, items[i], idempotencyKey(l.run, list.keys[i])) }); err != nil {
 			return err
@@ -252,6 +253,9 @@ func (l *itemLoop) runList(ctx context.Context, list itemList, handle func(i int
 		blame, err := l.startItem(ctx, list, i)
 		if err != nil {
 			return err
+		}
+		if list.keyAt(i) != list.keys[i] { // after startItem, so that the next run does not repeat the previous item
+			return fmt.Errorf("singleton: Handle must not remove or reorder the listed items: list a copy; item %s has moved", quoteShort(list.keys[i]))
 		}
 		if err := l.runItem(ctx, blame, func() error { return handle(i) }); err != nil {
 			return err
