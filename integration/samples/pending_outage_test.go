@@ -19,12 +19,11 @@ func TestPostgresPendingSurvivesServiceThatRejectsEveryAddress(t *testing.T) {
 	for name, tc := range map[string]struct {
 		spec    string
 		perHour int
-		pages   bool
 	}{
-		"short":      {`{}`, 20, true},
-		"long":       {`{"finishWithin":"1h"}`, 20, true},
-		"partitions": {`{"finishWithin":"1h","partitions":2}`, 20, true},
-		"few rows":   {`{"finishWithin":"1h"}`, 3, false}, // no tick exceeds MaxSkips
+		"short":      {`{}`, 20},
+		"long":       {`{"finishWithin":"1h"}`, 20},
+		"partitions": {`{"finishWithin":"1h","partitions":2}`, 20},
+		"few rows":   {`{"finishWithin":"1h"}`, 3}, // only two ticks together exceed MaxSkips
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulation.Run(t, simulation.Options{CLI: simulatedCLI}, func(s *simulation.Installation) {
@@ -46,8 +45,8 @@ func TestPostgresPendingSurvivesServiceThatRejectsEveryAddress(t *testing.T) {
 				s.Deploy(&simulation.Function{Name: "mail", Runtime: simulation.GoStart, Schedule: simulation.Hourly, Spec: tc.spec, Work: work})
 
 				s.Until(repaired)
-				if paged := len(s.OpenIncidents()) > 0; paged != tc.pages {
-					s.Errorf("paged: %t, want %t", paged, tc.pages)
+				if len(s.OpenIncidents()) == 0 {
+					s.Error("no page")
 				}
 
 				s.Pass(3 * time.Hour)

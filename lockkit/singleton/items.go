@@ -74,9 +74,12 @@ type Loop[T any] struct {
 	// one. A run without a tick gets new keys.
 	Handle func(ctx context.Context, item T, idempotencyKey string) error
 
-	// MaxSkips is the number of consecutive items that may be skipped, counted across runs and for
-	// each partition. The next [Skip] fails the run instead, because the cause is probably not in the
-	// items. A retry of skipped items has no limit.
+	// MaxSkips is the number of consecutive items that may be skipped, in each partition. The next [Skip]
+	// fails the run instead, because the cause is probably not in the items. A retry of skipped items has
+	// no limit.
+	//
+	// The count continues across ticks, until an item succeeds or an operator skips one. A key that several
+	// ticks skip counts once. A MaxSkips over 50 limits only the skips within a tick.
 	//
 	// Items that stay invalid can collect at the start of a list. To exclude them, store [Run.Tick] with
 	// an item before you skip it, and omit the item only in other ticks.
@@ -221,8 +224,12 @@ func newItemLoop[T any](ctx context.Context, run *Run, loop Loop[T]) (*itemLoop,
 
 	l.skips, l.skipsChanged = run.skips.Load().Pruned(run.Tick, time.Now())
 	if run.plan.Kind == plan.Partition && l.skips.Total > 0 && !l.skips.Tick.Equal(run.Tick) { // the closing run has copied them
-		l.skips = wire.Skips{}
+		l.skips = wire.Skips{Streak: l.skips.Streak}
 		l.skipsChanged = true
+	}
+
+	if at.SkipNext { // even if the operator's item has left the list
+		l.endStreak()
 	}
 
 	if at.SkippedOnly {
@@ -321,31 +328,21 @@ func (l *itemLoop) runItem(ctx context.Context, blame string, handle func() erro
 	switch {
 	case err == nil:
 		l.run.advanced = true
+		l.endStreak()
 	case l.run.itemBlame.Load() == nil: // the run ended before or between the calls
 		return err
 	case !skipped:
 		return fmt.Errorf("%w%s", err, blame)
-	case l.at.Skips >= l.maxSkips:
+	case !l.maySkip(key):
 		return fmt.Errorf("%w%s; %s", err, blame, l.tooManySkips())
+	default:
+		l.extendStreak(key)
 	}
 
 	l.run.itemBlame.Store(nil)
 	l.record(ctx, key, err)
 	l.advance(skipped && !l.at.SkippedOnly)
 	return nil
-}
-
-// tooManySkips explains why an item was not skipped, and what an operator can do.
-func (l *itemLoop) tooManySkips() string {
-	text := fmt.Sprintf("it was not skipped, because the previous %d were (MaxSkips). If these items stay invalid, exclude them from the list: "+
-		"for example, store the tick with an item before you skip it, and omit the item only in other ticks", l.at.Skips)
-	switch {
-	case l.run.Tick.IsZero(): // the run has no cursor, so the commands below would edit another tick's cursor
-		return text
-	case !l.at.Paged: // the cursor has no earlier page's token
-		text += ". If you fix the cause instead, rerun them with: " + progressCommand(l.run, "--set-cursor", itemloop.Cursor{After: l.at.BeforeSkips}.String())
-	}
-	return text + ". To skip this item too: " + progressCommand(l.run, "--skip-item")
 }
 
 // record updates the list of skipped items with an item's result. The reason is nil if the item

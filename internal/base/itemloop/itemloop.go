@@ -3,7 +3,6 @@
 package itemloop
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -103,7 +102,7 @@ func (c Cursor) String() string {
 	if c.Paged {
 		s.After = nil
 		s.Token = &c.Token
-		s.Handled = base64.RawURLEncoding.EncodeToString([]byte(c.Handled))
+		s.Handled = c.Handled.Encode()
 	}
 	var text strings.Builder
 	e := json.NewEncoder(&text)
@@ -126,14 +125,14 @@ func Parse(text string) (Cursor, error) {
 		return Cursor{}, errFormat
 	}
 	c := Cursor{Next: s.Next, SkipNext: s.SkipNext, Skips: s.Skips, BeforeSkips: s.BeforeSkips, SkippedOnly: s.SkippedOnly}
-	handled, err := base64.RawURLEncoding.DecodeString(s.Handled)
+	handled, valid := DecodeKeySet(s.Handled)
 	switch {
 	case s.After != nil && s.Token == nil && s.Handled == "":
 		c.After = *s.After
-	case s.After == nil && s.Token != nil && err == nil && len(handled)%hashSize == 0:
+	case s.After == nil && s.Token != nil && valid:
 		c.Paged = true
 		c.Token = *s.Token
-		c.Handled = KeySet(handled)
+		c.Handled = handled
 	default:
 		return Cursor{}, errFormat
 	}

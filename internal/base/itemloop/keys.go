@@ -2,6 +2,7 @@ package itemloop
 
 import (
 	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 	"regexp"
 	"strings"
@@ -18,6 +19,18 @@ func hash(key string) string {
 
 // KeySet is a set of item keys, stored as hashes with the oldest first. The zero value is empty.
 type KeySet string
+
+// Encode returns the stored form of the set.
+func (s KeySet) Encode() string { return base64.RawURLEncoding.EncodeToString([]byte(s)) }
+
+// DecodeKeySet reverses [KeySet.Encode]. It reports false for any other text.
+func DecodeKeySet(text string) (_ KeySet, ok bool) {
+	hashes, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || len(hashes)%hashSize != 0 {
+		return "", false
+	}
+	return KeySet(hashes), true
+}
 
 // Len returns the number of keys.
 func (s KeySet) Len() int { return len(s) / hashSize }

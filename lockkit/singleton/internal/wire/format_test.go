@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/repo/stored"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -186,11 +187,11 @@ func TestStoredFormatOfUnfinishedWork(t *testing.T) {
 	skips := pin(t, AttrSkipped,
 		stored.Item{"skipped": stored.Item{
 			"items": []stored.Item{{"t": 1, "k": "a", "x": "invalid", "p": 2}}, "n": 3, "tick": 4, "at": 5,
-			"retry": []stored.Item{{"t": 6, "k": "b", "x": "unknown"}}, "id": "r",
+			"retry": []stored.Item{{"t": 6, "k": "b", "x": "unknown"}}, "id": "r", "streak": "ypeBEsobvco",
 		}},
 		Skips{
 			Items: []events.SkippedItem{{Tick: milli(1), Key: "a", Reason: "invalid", Partitions: 2}}, Total: 3, Tick: milli(4), Changed: milli(5),
-			Retry: []events.SkippedItem{{Tick: milli(6), Key: "b", Reason: "unknown"}}, RetryID: "r",
+			Retry: []events.SkippedItem{{Tick: milli(6), Key: "b", Reason: "unknown"}}, RetryID: "r", Streak: itemloop.KeySet("").With("a"),
 		}, ReadSkips)
 	stored.Complete(t, undone, ignored, skips, skips.Items)
 }

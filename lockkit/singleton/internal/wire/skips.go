@@ -33,6 +33,10 @@ type Skips struct {
 	// separate from Items, which the ticks between that rerun's invocations can displace.
 	Retry   []events.SkippedItem
 	RetryID string
+
+	// Streak holds the keys that were skipped since an item last succeeded, or an operator skipped one. Unlike
+	// Items, it does not expire.
+	Streak itemloop.KeySet
 }
 
 // Value encodes the skipped items.
@@ -41,6 +45,9 @@ func (s Skips) Value() types.AttributeValue {
 	if s.RetryID != "" {
 		m["retry"] = skippedValue(s.Retry)
 		m[KeyID] = attribute.String(s.RetryID)
+	}
+	if s.Streak != "" {
+		m["streak"] = attribute.String(s.Streak.Encode())
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -56,12 +63,13 @@ func skippedValue(items []events.SkippedItem) types.AttributeValue {
 }
 
 // ReadSkips decodes the skipped items. It ignores malformed values, because they never make a run
-// handle more items.
+// repeat items.
 func ReadSkips(item lockkit.Item) Skips {
 	m := mapOf(item[AttrSkipped])
+	streak, _ := itemloop.DecodeKeySet(text(m["streak"]))
 	return Skips{
 		Items: readSkipped(m["items"]), Total: count(m["n"]), Tick: readTime(m[KeyTick]), Changed: readTime(m[KeyAt]),
-		Retry: readSkipped(m["retry"]), RetryID: text(m[KeyID]),
+		Retry: readSkipped(m["retry"]), RetryID: text(m[KeyID]), Streak: streak,
 	}
 }
 
