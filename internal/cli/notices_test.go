@@ -171,9 +171,11 @@ func testWhyReportsIgnoredError(t *testing.T) {
 		_ = l.loop(ctx, run)
 		return nil
 	})
+	l.want(exitFailed, "run report --tick "+l.at(1), "ignored its loop's error", "connection refused")
+	l.badPage = -1
 	l.want(exitOK, "run report --tick "+l.at(1), "ignored an error", "connection refused")
+	l.wantPages(0, 1, 2, 3)
 	l.wantWhy(exitOK, "report --at "+l.at(1), "completed", "connection refused", "--force")
-	l.badPage, l.pages = -1, nil
 	l.followFlag("--force")
 	l.wantPages(0, 1, 2, 3)
 	l.wantWhy(exitOK, "report --at "+l.at(1), "completed", "Nothing to do")

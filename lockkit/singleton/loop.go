@@ -68,10 +68,10 @@ func (r *Run) beginLoop(ctx context.Context) error {
 
 	switch {
 	case err == nil && earlier.Failed != nil && r.advanced:
-		r.transactions.RecordRestart(ctx, r.lease, r.restarted(earlier.Failed))
+		r.transactions.RecordRestart(ctx, r.lease, r.ignored(itemloop.CalledAgain, earlier.Failed))
 	case errors.Is(err, txn.ErrYielded) && earlier.Called && r.plan.Cursor == "":
 		if r.advanced { // the next run skips the finished pages, even if the retry has cleared them
-			r.transactions.RecordRestart(ctx, r.lease, r.restartRecord(itemloop.CalledAfterYield))
+			r.transactions.RecordRestart(ctx, r.lease, r.ignoredRecord(itemloop.CalledAfterYield))
 		}
 		r.warn("the handler called its loop again after a yield: if it also cleared its output again, this run's pages are lost; remove the retry")
 	}
@@ -110,13 +110,8 @@ func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
 		if returned == nil && loop.Refused != nil {
 			res.warn("the handler ignored an error after its Commit: " + loop.Refused.Error())
 		}
-	case loop.Failed != nil:
-		if loop.Finished {
-			remains.Ignored = run.restarted(loop.Failed)
-		} else {
-			remains.Ignored = run.ignored(loop.Failed)
-		}
-		res.warn("the handler returned success, but its loop had failed: " + loop.Failed.Error())
+	case loop.Failed != nil: // beginLoop has recorded a restart that can have done harm
+		res.warn("the handler called its loop again after an error: " + loop.Failed.Error())
 	case !loop.Called && !run.transactions.Moved() && !remains.Undone.Exists():
 		remains.Undone = p.Uncalled(now)
 		if remains.Undone.Exists() {
@@ -126,22 +121,23 @@ func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
 	return remains
 }
 
-// ignored returns the record of a loop's error that the handler did not return.
-func (r *Run) ignored(err error) wire.Ignored {
-	return wire.Ignored{Tick: r.plan.Tick, At: time.Now(), Err: r.recordedError(verdict{Failed, err})}
-}
-
-// restarted is like [Run.ignored], for an error after which the handler called its loop again.
-func (r *Run) restarted(err error) wire.Ignored {
-	cause := wire.ShortenError(r.ignored(err).Err, err, wire.MaxError-len(itemloop.CalledAgain))
-	return r.restartRecord(itemloop.CalledAgain + cause)
-}
-
-// restartRecord returns the record of a loop that the handler called again. A tick has one record, so an
-// earlier record takes precedence: it may be about missing pages.
-func (r *Run) restartRecord(text string) wire.Ignored {
-	if earlier := r.plan.Unrepaired(); earlier.Exists() {
-		return earlier
+// ignoredLoopError returns the error of an unfinished loop if the handler has continued as after a finished loop.
+func (r workResult) ignoredLoopError(returned error) error {
+	loop := r.run.transactions.Loop()
+	if r.outcome != Failed || returned != nil || r.status != nil || loop.Finished || loop.Refused != nil {
+		return nil
 	}
-	return wire.Ignored{Tick: r.plan.Tick, At: time.Now(), Err: text}
+	return loop.Failed
+}
+
+// ignored returns the record of a loop's error that the handler did not return. The prefix says what the handler did
+// instead.
+func (r *Run) ignored(prefix string, err error) wire.Ignored {
+	cause := r.recordedError(verdict{Failed, err})
+	return r.ignoredRecord(prefix + wire.ShortenError(cause, err, wire.MaxError-len(prefix)))
+}
+
+// ignoredRecord returns a record with the text, unless the tick already has one that is at least as serious.
+func (r *Run) ignoredRecord(text string) wire.Ignored {
+	return r.plan.Unrepaired().Or(wire.Ignored{Tick: r.plan.Tick, At: time.Now(), Err: text})
 }

@@ -1,6 +1,7 @@
 package singleton_test
 
 import (
+	"cmp"
 	"context"
 	"testing"
 
@@ -17,29 +18,29 @@ func (y *story) restarts() singleton.Work {
 	return retrying(y.pages(2, 0, y.failsOnce(1, err503)))
 }
 
-// givesUp returns a handler that swallows the error of its first page.
-func (y *story) givesUp() singleton.Work {
-	return ignoring(y.pages(2, 0, func(int) error { return err503 }))
+// failsAfterCommit is a handler whose last step does not run.
+func failsAfterCommit(ctx context.Context, run *singleton.Run) error {
+	return cmp.Or(run.Commit(ctx), err503)
 }
 
 func byPartition(handlers ...singleton.Work) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error { return handlers[run.Partition](ctx, run) }
 }
 
-func TestRestartDoesNotHideSwallowedError(t *testing.T) {
+func TestRestartDoesNotHideErrorAfterCommit(t *testing.T) {
 	playStories(t, map[string]loopStory{
 		"of a later partition": {
-			play:     func(y *story) { y.deliver(splitJob, dueOn(2), byPartition(y.restarts(), y.givesUp())) },
-			outcomes: "continued completed", effects: "p0 p0 p1", state: "done 2, swallowed 2: partition 1: status 503",
+			play:     func(y *story) { y.deliver(splitJob, dueOn(2), byPartition(y.restarts(), failsAfterCommit)) },
+			outcomes: "continued completed", effects: "p0 p0 p1", state: "done 2, after commit 2: partition 1: status 503",
 		},
 		"of an earlier partition": {
-			play:     func(y *story) { y.deliver(splitJob, dueOn(2), byPartition(y.givesUp(), y.restarts())) },
-			outcomes: "continued completed", effects: "p0 p0 p1", state: "done 2, swallowed 2: partition 0: status 503",
+			play:     func(y *story) { y.deliver(splitJob, dueOn(2), byPartition(failsAfterCommit, y.restarts())) },
+			outcomes: "continued completed", effects: "p0 p0 p1", state: "done 2, after commit 2: partition 0: status 503",
 		},
 		"of a partition, if a later run restarts the final loop": {
 			final:    func(y *story) singleton.Work { return inOrder(calling(y.upload), y.restarts()) },
-			play:     func(y *story) { y.deliver(splitJob, dueOn(2), y.givesUp()) },
-			outcomes: "continued failed completed+committed", effects: "upload p0 p0 p1", state: "done 2, swallowed 2: partition 0: status 503",
+			play:     func(y *story) { y.deliver(splitJob, dueOn(2), failsAfterCommit) },
+			outcomes: "continued failed completed+committed", effects: "upload p0 p0 p1", state: "done 2, after commit 2: partition 0: status 503",
 		},
 		"in a rerun of only the final handler": {
 			final: func(y *story) singleton.Work {
@@ -54,16 +55,37 @@ func TestRestartDoesNotHideSwallowedError(t *testing.T) {
 				}
 			},
 			play: func(y *story) {
-				y.deliver(splitJob, dueOn(2), y.givesUp())
-				y.deliver(splitJob, forcedOn(2, "r1"), y.givesUp())
+				y.deliver(splitJob, dueOn(2), failsAfterCommit)
+				y.deliver(splitJob, forcedOn(2, "r1"), failsAfterCommit)
 			},
-			outcomes: "continued completed+gap completed+committed", effects: "p0 p1 p1 p2", state: "done 2, swallowed 2: partition 0: status 503",
+			outcomes: "continued completed+gap completed+committed", effects: "p0 p1 p1 p2", state: "done 2, after commit 2: partition 0: status 503",
 		},
-		"of the last attempt": {
+	})
+}
+
+// Only the restart pages, so it must not be hidden.
+func TestRestartOutranksResumedLoop(t *testing.T) {
+	swallows := func(y *story) singleton.Work {
+		return ignoring(y.pages(1, 0, func(int) error {
+			if y.first("swallowed") {
+				return err503
+			}
+			return nil
+		}))
+	}
+
+	playStories(t, map[string]loopStory{
+		"of an earlier run": {
+			play:     func(y *story) { y.once(shortJob, dueOn(2), swallows(y)); y.once(shortJob, dueOn(2), y.restarts()) },
+			outcomes: "failed completed+committed", effects: "p0 p0 p1", state: "done 2, swallowed 2: the loop restarted after: stat",
+		},
+		"of a later run": {
 			play: func(y *story) {
-				y.deliver(shortJob, dueOn(2), inOrder(ignoring(y.pages(2, 0, y.failsOnce(1, err503))), y.givesUp()))
+				y.once(shortJob, dueOn(2), ignoring(retrying(y.pages(3, 0, func(page int) error { return map[int]error{1: err503}[page] }))))
+				y.once(shortJob, dueOn(2), swallows(y))
+				y.once(shortJob, dueOn(2), y.pages(2, 0))
 			},
-			outcomes: "completed", effects: "p0", state: "done 2, swallowed 2: status 503",
+			outcomes: "failed completed+committed", effects: "p0 p0 p0 p1", state: "done 2, swallowed 2: the loop restarted after: stat",
 		},
 	})
 }

@@ -185,6 +185,10 @@ func TestSecondLoop(t *testing.T) {
 			play:     func(y *story) { y.deliver(shortJob, dueOn(2), retrying(y.pages(3, 0, y.failsOnce(1, err503)))) },
 			outcomes: "completed+committed", effects: "p0 p0 p1 p2", state: "done 2, swallowed 2: the loop restarted after: stat",
 		},
+		"after a failed first page": {
+			play:     func(y *story) { y.deliver(shortJob, dueOn(2), retrying(y.pages(2, 0, y.failsOnce(0, err503)))) },
+			outcomes: "completed+committed", effects: "p0 p1", state: "done 2",
+		},
 		"after a failed loop, in a run that yields": {
 			play: func(y *story) {
 				y.deliver(longJob, dueOn(2), retrying(y.pages(3, 25*time.Second, y.failsOnce(2, err503))))
@@ -218,24 +222,41 @@ func TestSecondLoop(t *testing.T) {
 func TestIgnoredError(t *testing.T) {
 	swallows := func(y *story) singleton.Work { return ignoring(y.pages(3, 0, y.failsOnce(1, err503))) }
 	playStories(t, map[string]loopStory{
-		"outlives later ticks": {
+		"fails the run, and keeps the cursor": {
+			play:     func(y *story) { y.once(shortJob, dueOn(2), swallows(y)) },
+			outcomes: "failed", effects: "p0", state: "done 1, cursor 1",
+		},
+		"is not reported if the handler returns it": {
+			play:     func(y *story) { y.deliver(shortJob, dueOn(2), y.pages(3, 0, y.failsOnce(1, err503))) },
+			outcomes: "failed completed+committed", effects: "p0 p1 p2", state: "done 2",
+		},
+		"of a loop that is still running": {
 			play: func(y *story) {
-				y.deliver(longJob, dueOn(2), swallows(y))
-				y.wantWarning("status 503")
-				y.deliver(longJob, dueOn(3), returnsNil)
+				var loop sync.WaitGroup
+				y.once(shortJob, dueOn(2), func(ctx context.Context, run *singleton.Run) error {
+					loop.Go(func() { _ = y.items(time.Minute, "a", "b")(ctx, run) })
+					time.Sleep(time.Second)
+					return nil
+				})
+				loop.Wait()
+				y.once(shortJob, dueOn(2), y.items(0, "a", "b"))
 			},
-			outcomes: "completed", effects: "p0", state: "done 3, swallowed 2: status 503",
+			outcomes: "failed completed+committed", effects: "a a b", state: "done 2, swallowed 2: later code ran despite: the ha",
+		},
+		"outlives later ticks": {
+			play:     func(y *story) { y.deliver(longJob, dueOn(2), swallows(y)); y.deliver(longJob, dueOn(3), returnsNil) },
+			outcomes: "failed completed+committed completed", effects: "p0 p1 p2", state: "done 3, swallowed 2: later code ran despite: status",
 		},
 		"expires": {
 			play:     func(y *story) { y.deliver(shortJob, dueOn(2), swallows(y)); y.deliver(shortJob, dueOn(10), returnsNil) },
-			outcomes: "completed", effects: "p0", state: "done 10",
+			outcomes: "failed completed+committed completed", effects: "p0 p1 p2", state: "done 10",
 		},
 		"rerun removes it": {
 			play: func(y *story) {
 				y.deliver(shortJob, dueOn(2), swallows(y))
 				y.deliver(shortJob, forcedOn(2, "r1"), swallows(y))
 			},
-			outcomes: "completed completed+committed", effects: "p0 p0 p1 p2", state: "done 2",
+			outcomes: "failed completed+committed", effects: "p0 p1 p2 p0 p1 p2", state: "done 2",
 		},
 		"Commit ends the loop on purpose": {
 			play:     func(y *story) { y.deliver(shortJob, dueOn(2), inOrder(swallows(y), commitsNothing)) },
@@ -248,7 +269,7 @@ func TestIgnoredError(t *testing.T) {
 					return y.pages(2, 0, func(int) error { panic("bug") })(ctx, run)
 				})
 			},
-			outcomes: "completed", state: "done 2, swallowed 2: the loop panicked",
+			outcomes: "failed", state: "done 1",
 		},
 		"partition": {
 			play: func(y *story) {
@@ -269,21 +290,21 @@ func TestIgnoredError(t *testing.T) {
 		"failed release keeps the warning": {
 			play: func(y *story) {
 				var repair func()
-				y.once(shortJob, dueOn(2), inOrder(swallows(y), calling(func() error {
+				y.once(shortJob, dueOn(2), inOrder(retrying(y.pages(2, 0, y.failsOnce(1, err503))), calling(func() error {
 					repair = y.DB.Inject(dynamotest.Fault{Operation: "UpdateItem", Kind: dynamotest.FaultFailBefore, Count: -1})
 					return nil
 				})))
 				repair()
 				y.wantWarning("status 503; the handler succeeded, but the release got no response")
 			},
-			outcomes: "completed", effects: "p0", state: "done 1, cursor 1",
+			outcomes: "completed", effects: "p0 p0 p1", state: "done 1, cursor finished",
 		},
 		"before a handover": {
 			play: func(y *story) {
 				y.once(shortJob, dueOn(2), y.pages(3, yieldingStep))
-				y.once(shortJob, dueOn(3), swallows(y))
+				y.deliver(shortJob, dueOn(3), swallows(y))
 			},
-			outcomes: "out_of_time completed+committed", effects: "p0 p0 p1 p2", state: "done 3, swallowed 2: status 503",
+			outcomes: "out_of_time failed completed+committed", effects: "p0 p1 p2 p0 p1 p2", state: "done 3, swallowed 2: later code ran despite: status",
 		},
 	})
 }

@@ -44,6 +44,13 @@ func IsRefused(cursor string) bool { return cursor == Refused }
 // IsMark reports whether a cursor is a mark instead of a position.
 func IsMark(cursor string) bool { return IsFinished(cursor) || IsRefused(cursor) }
 
+// RanEarly precedes the text of a loop's error that the handler ignored, in a run that therefore failed. The
+// text is stored, so it must not change. Earlier releases completed such a tick, and stored only the error.
+const RanEarly = "later code ran despite: "
+
+// HasRanEarly reports whether the text of an ignored error has [RanEarly]. A partition's number can come first.
+func HasRanEarly(text string) bool { return strings.Contains(text, RanEarly) }
+
 // CalledAgain precedes the text of an ignored error after which the handler called its loop again. The
 // text is stored, so it must not change.
 const CalledAgain = "the loop restarted after: "

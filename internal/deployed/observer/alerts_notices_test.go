@@ -122,14 +122,19 @@ func TestIgnoredErrorsAlertOnceADay(t *testing.T) {
 	var pages pageLog
 	for words, work := range map[string]singleton.Work{
 		"ignored an error of its loop": func(ctx context.Context, run *singleton.Run) error {
-			_ = pages.loop(ctx, run, func(page int) error { return map[int]error{2: errConnection}[page] })
+			_ = pages.loop(ctx, run, func(page int) error {
+				if page == 2 && run.Cursor == "" {
+					return errConnection
+				}
+				return nil
+			})
 			return nil
 		},
 		"failed after Commit": func(ctx context.Context, run *singleton.Run) error {
 			return errors.Join(run.Commit(ctx), errConnection)
 		},
 	} {
-		inStack(t, function{spec: job.Spec{Schedule: "cron(0 2/6 * * ? *)"}, work: work}, func(s *stack) {
+		inStack(t, function{spec: job.Spec{Schedule: "cron(0 2/6 * * ? *)", FinishWithin: time.Hour}, work: work}, func(s *stack) {
 			until(day - time.Minute)
 			wantOneAlert(s, words, errConnection.Error())
 			if until(day + 30*time.Minute); len(s.alertsSince(0)) != 2 || !s.completed(day) {

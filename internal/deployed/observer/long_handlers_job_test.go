@@ -30,7 +30,7 @@ type errorStyle string
 const (
 	returnsErrors errorStyle = "returns errors"
 	catchesAll    errorStyle = "catches all"   // returns nil after any error
-	usesSentinel  errorStyle = "uses sentinel" // ends its loop at sentinelRow with an error that it swallows
+	usesSentinel  errorStyle = "uses sentinel" // ends its loop at sentinelRow with an error, and later calls Commit
 	retriesLoop   errorStyle = "retries loop"  // calls the loop again after a row fails
 	commitsEarly  errorStyle = "commits early" // calls Commit before the code after the loop
 )
@@ -157,7 +157,8 @@ func (a *attempt) steps(ctx context.Context) error {
 	if a.style == retriesLoop && errors.Is(err, errDown) {
 		err = a.loop(ctx)
 	}
-	if a.style == usesSentinel && errors.Is(err, errHidden) {
+	endedEarly := a.style == usesSentinel && errors.Is(err, errHidden)
+	if endedEarly {
 		err = nil
 	}
 	if a.style == commitsEarly && err == nil {
@@ -170,6 +171,9 @@ func (a *attempt) steps(ctx context.Context) error {
 		return err
 	}
 	a.record(afterLoop, a.partition)
+	if endedEarly {
+		return a.run.Commit(ctx)
+	}
 	return nil
 }
 
@@ -206,7 +210,6 @@ func (a *attempt) loop(ctx context.Context) error {
 
 func (a *attempt) handleRow(ctx context.Context, row int) error {
 	if a.style == usesSentinel && row >= sentinelRow {
-		a.locked(func() { a.hid[a.tick] = true })
 		return errHidden
 	}
 	if err := a.reach(ctx, strconv.Itoa(row)); err != nil {

@@ -271,7 +271,7 @@ func TestTickWithTwoEntriesHasOneCommand(t *testing.T) {
 		f.BadItem, f.IgnoresError = func(item int) bool { return item == 0 }, true
 		s.PassTicks(f, 1)
 		f.BadItem, f.IgnoresError = nil, false
-		if out := s.Want(exitFailed, "status export --check", "ignored error", "skipped items"); strings.Count(out.Stdout, "`solotick ") != 1 {
+		if out := s.Want(exitFailed, "status export --check", "ignored error", "skipped items"); strings.Count(out.Stdout, " run export ") != 1 {
 			s.Errorf("want one command:\n%s", out)
 		}
 		runListedCommands(s, f)

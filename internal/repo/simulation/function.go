@@ -75,7 +75,7 @@ type Function struct {
 	Err             error               // the error of the following faults; the default is [ErrDown]
 	Fails           bool                // the handler returns Err, at item FailAt if it has items
 	FailingAttempts int                 // like Fails, but only for the first attempts of each request
-	IgnoresError    bool                // the loop fails at item FailAt, but the handler returns nil
+	IgnoresError    bool                // a tick's first run fails at item FailAt, but its handler returns nil
 	FailAt          int                 // an index within a due time's items
 	BadItem         func(item int) bool // selects the items that the handler skips
 	Crashes         bool                // the function fails during init, so it leaves no record

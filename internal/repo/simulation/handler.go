@@ -117,6 +117,7 @@ func (c call) loop(ctx context.Context, run *singleton.Run) error {
 	if !c.catchesUp {
 		since = c.due().Add(-time.Second)
 	}
+	c.behavior.IgnoresError = c.behavior.IgnoresError && run.Cursor == ""
 	err := singleton.Items(ctx, run, singleton.Loop[effect]{
 		Key: effect.key, Handle: c.handleItem, MaxSkips: 1000, Shared: true,
 		List: func(_ context.Context, after string) ([]effect, bool, error) {

@@ -34,8 +34,8 @@ type IgnoredError struct {
 	Tick time.Time `json:"tick"`
 	At   time.Time `json:"at,omitzero"`
 	Err  string    `json:"error"` // truncated to 120 bytes
-	// AfterCommit is true if the handler failed after its Commit, and false if it returned success after
-	// its loop had failed.
+	// AfterCommit is true if the handler failed after its Commit, and false if it restarted its loop, or
+	// returned success after its loop had failed.
 	AfterCommit bool `json:"after_commit,omitempty"`
 }
 

@@ -143,7 +143,7 @@ func TestEachReportsInvalidCalendarIfHandlerDropsError(t *testing.T) {
 	}
 
 	got := singletontest.Run(t, job.Spec{Name: "report"}, program, thirdNight)
-	if !strings.Contains(got.Result.Warning, `"June 1"`) {
-		t.Errorf("got %s, want a warning about the first day", got)
+	if !strings.Contains(got.Result.Error, `"June 1"`) {
+		t.Errorf("got %s, want an error about the first day", got)
 	}
 }

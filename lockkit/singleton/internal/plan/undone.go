@@ -22,20 +22,16 @@ type Remains struct {
 }
 
 // PartitionRemains combines what the items of a tick's partitions report. The index of an item is its
-// partition. A restarted loop does not replace another error, which may be about missing pages.
+// partition.
 func PartitionRemains(tick time.Time, items []lockkit.Item) (r Remains) {
 	for partition, item := range slices.Backward(items) {
 		if u := wire.ReadUndone(item).Of(tick); u.Exists() {
 			r.Undone = u
 		}
 
-		i := wire.ReadIgnored(item)
-		if r.Ignored.Exists() && itemloop.WasCalledAgain(i.Err) {
-			continue
-		}
-		if i.Tick.Equal(tick) {
-			r.Ignored = i
-			r.Ignored.Err = fmt.Sprintf("partition %d: %s", partition, i.Err)
+		if i := wire.ReadIgnored(item); i.Tick.Equal(tick) {
+			i.Err = fmt.Sprintf("partition %d: %s", partition, i.Err)
+			r.Ignored = i.Or(r.Ignored)
 		}
 	}
 	return r

@@ -29,7 +29,6 @@ type loopState struct {
 	running  bool
 	finished bool
 	failed   error // the result of the latest loop that failed
-	retried  bool  // a loop that followed a failed one has finished or yielded
 	refused  error // why a loop was refused; it keeps the run from completing the tick
 }
 
@@ -59,10 +58,9 @@ func (t *Sequence) BeginLoop() error {
 // repeated or cleared pages. If that write fails, the next transaction or the release stores the record.
 func (t *Sequence) RecordRestart(ctx context.Context, lease *lockkit.Lease, record wire.Ignored) {
 	t.mu.Lock()
-	needed := record.Exists() && !t.plan.Ignored.Exists()
-	if needed {
-		t.plan.Ignored = record
-	}
+	known := t.plan.Ignored
+	t.plan.Ignored = known.Or(record)
+	needed := t.plan.Ignored != known
 	t.mu.Unlock()
 	if !needed {
 		return
@@ -90,9 +88,7 @@ func (t *Sequence) EndLoop(err error) {
 	l := &t.loop
 	l.running = false
 	l.finished = err == nil
-	if err == nil || errors.Is(err, ErrYielded) {
-		l.retried = l.failed != nil
-	} else {
+	if err != nil && !errors.Is(err, ErrYielded) {
 		l.failed = err
 	}
 	if errors.Is(err, ErrSecondLoop) {
@@ -137,7 +133,6 @@ type Loop struct {
 	Called   bool
 	Finished bool  // a loop returned nil
 	Failed   error // the error of a loop that did not finish or yield, even if a later loop did
-	Retried  bool  // such a later loop has run, so it may have repeated pages
 	Refused  error // the error of a loop that was not allowed
 }
 
@@ -145,9 +140,13 @@ type Loop struct {
 func (t *Sequence) Loop() Loop {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	l := Loop{Called: t.loop.started, Finished: t.loop.finished, Failed: t.loop.failed, Retried: t.loop.retried, Refused: t.loop.refused}
-	if t.loop.running {
-		l.Failed = errLoopRunning
+	return Loop{Called: t.loop.started, Finished: t.loop.finished, Failed: t.loop.failure(), Refused: t.loop.refused}
+}
+
+// failure is like the failed field, but also counts a loop that is still running.
+func (l loopState) failure() error {
+	if l.running {
+		return errLoopRunning
 	}
-	return l
+	return l.failed
 }

@@ -92,6 +92,8 @@ func (t *Sequence) Incomplete() (failed bool, _ error) {
 		return true, fmt.Errorf("the handler returned nil, but its Commit had failed: %w", err)
 	case t.checkpointErr != nil:
 		return true, fmt.Errorf("the handler returned nil, but its last Checkpoint had failed: %w", t.checkpointErr)
+	case t.loop.failure() != nil && !t.loop.finished:
+		return true, fmt.Errorf("the handler ignored its loop's error: %w", t.loop.failure())
 	default:
 		return false, nil
 	}

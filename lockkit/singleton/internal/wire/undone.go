@@ -194,6 +194,28 @@ type Ignored struct {
 // Exists reports whether i describes an error.
 func (i Ignored) Exists() bool { return !i.Tick.IsZero() }
 
+// Or returns the more serious of two errors, and i if they are equally serious, because a tick has one record.
+// Work that is certainly missing outranks a restarted loop, which outranks a loop that a later run has resumed.
+func (i Ignored) Or(other Ignored) Ignored {
+	if other.rank() > i.rank() {
+		return other
+	}
+	return i
+}
+
+func (i Ignored) rank() int {
+	switch {
+	case !i.Exists():
+		return 0
+	case itemloop.HasRanEarly(i.Err):
+		return 1
+	case itemloop.WasCalledAgain(i.Err):
+		return 2
+	default:
+		return 3
+	}
+}
+
 // Value encodes the error.
 func (i Ignored) Value() types.AttributeValue {
 	m := lockkit.Item{KeyRunTick: timeValue(i.Tick), KeyAt: timeValue(i.At), keyError: attribute.String(cut.Short(i.Err, MaxError))}
