@@ -7,6 +7,7 @@
 //	CREATE TABLE messages (id text PRIMARY KEY, due timestamptz NOT NULL, expires timestamptz NOT NULL,
 //		status text NOT NULL DEFAULT 'pending', tick timestamptz);
 //	CREATE INDEX ON messages (id, due) WHERE status IN ('pending', 'invalid');
+//	CREATE INDEX ON messages (tick) WHERE status = 'expired';
 
 package samples
 
@@ -14,7 +15,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"log/slog"
+	"fmt"
 	"time"
 
 	"github.com/solotick/solotick"
@@ -28,19 +29,7 @@ func sendPending(ctx context.Context, run *solotick.Run, db *sql.DB, send func(c
 		return errors.New("this job needs a tick: use --tick now")
 	}
 
-	var expired int // by the clock, because a retry can run days after its tick
-	err := db.QueryRowContext(ctx, `WITH dropped AS (UPDATE messages SET status = 'expired'
-		WHERE (status = 'pending' OR (status = 'invalid' AND tick = $1)) AND expires <= $2 RETURNING id)
-		SELECT count(*) FROM dropped`, run.Tick, time.Now()).Scan(&expired)
-	if err != nil {
-		return err
-	}
-	if expired > 0 {
-		slog.WarnContext(ctx, "messages expired", "count", expired) //nolint:sloglint // handlers use the default logger
-		run.Count("expired", expired)
-	}
-
-	return solotick.Items(ctx, run, solotick.Loop[string]{
+	err := solotick.Items(ctx, run, solotick.Loop[string]{
 		Shared: true, // with partitions, each lists all rows and handles its share
 		List: func(ctx context.Context, after string) ([]string, bool, error) {
 			// An invalid row stays in its own tick's list, because a broken service can reject every address.
@@ -69,6 +58,32 @@ func sendPending(ctx context.Context, run *solotick.Run, db *sql.DB, send func(c
 			return err
 		},
 	})
+	if err != nil {
+		return err
+	}
+	return reportExpired(ctx, run, db)
+}
+
+// reportExpired marks the unsent messages that have expired. Its error follows Commit, so it causes an alert, but no retry.
+func reportExpired(ctx context.Context, run *solotick.Run, db *sql.DB) error {
+	_, err := db.ExecContext(ctx, `UPDATE messages SET status = 'expired', tick = $1
+		WHERE (status = 'pending' OR (status = 'invalid' AND tick = $1)) AND expires <= $2`,
+		run.Tick, time.Now()) // by the clock, because a retry can run days after its tick
+	if err != nil {
+		return err
+	}
+
+	var expired int // includes the rows that a crashed run of this tick has marked
+	err = db.QueryRowContext(ctx, "SELECT count(*) FROM messages WHERE status = 'expired' AND tick = $1", run.Tick).Scan(&expired)
+	if err != nil || expired == 0 {
+		return err
+	}
+
+	if err := run.Commit(ctx); err != nil {
+		return err
+	}
+	run.Count("expired", expired)
+	return fmt.Errorf("%d unsent messages expired; a rerun does not send them", expired)
 }
 
 // markInvalid changes only a pending row. During the request, your application may have canceled the message, or

@@ -32,7 +32,8 @@ func newOutbox(t *testing.T) *outbox {
 	o := &outbox{billing: newBilling(t), errors: map[int]error{}, keys: map[string]bool{}}
 	o.execute(`CREATE TABLE messages (id text PRIMARY KEY, due timestamptz NOT NULL, expires timestamptz NOT NULL,
 		status text NOT NULL DEFAULT 'pending', tick timestamptz);
-		CREATE INDEX ON messages (id, due) WHERE status IN ('pending', 'invalid')`)
+		CREATE INDEX ON messages (id, due) WHERE status IN ('pending', 'invalid');
+		CREATE INDEX ON messages (tick) WHERE status = 'expired'`)
 	return o
 }
 
@@ -130,10 +131,10 @@ func TestPostgresPendingFirstRunDropsExpiredMessages(t *testing.T) {
 		o.execute("UPDATE messages SET status = 'sent' WHERE id = '8'") // by the old system
 		o.execute("UPDATE messages SET expires = 'infinity' WHERE id = '9'")
 
-		for n, want := range []int{expired, 0} {
+		for n, want := range []string{"7 unsent messages expired", ""} {
 			got := w.Deliver(unbounded, o.program, singletontest.At(everyHour(n)))
 			wantOutcome(w.T, got, singleton.Completed)
-			wantCount(w.T, got, "expired", want)
+			wantExpiry(w.T, got, want)
 			wantCount(w.T, got, "items_skipped", 0)
 		}
 		o.wantSent(9)
@@ -158,6 +159,22 @@ func TestPostgresPendingRetryAfterMidnightDropsExpiredMessage(t *testing.T) {
 		wantCount(w.T, got, "expired", 1)
 		o.wantSent(1, 3)
 		o.wantStatus(2, "expired")
+	})
+}
+
+func TestPostgresPendingReportsExpiryAfterFailedRun(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		o := newOutbox(w.T)
+		o.add(1, tick.Add(-25*time.Hour))
+		o.add(2, tick)
+		o.errors[2] = errors.New("status 503")
+		wantOutcome(w.T, w.Deliver(unbounded, o.program, singletontest.At(tick)), singleton.Failed)
+
+		clear(o.errors)
+		got := w.Deliver(unbounded, o.program, singletontest.At(tick))
+		wantOutcome(w.T, got, singleton.Completed)
+		wantExpiry(w.T, got, "1 unsent messages expired")
+		o.wantSent(2)
 	})
 }
 

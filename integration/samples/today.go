@@ -1,6 +1,6 @@
 // Greets each customer whose birthday is today, at 09:30. See docs/recipes.md#todays-work for the limits.
 //
-// A retry on a later day sends nothing. For singletontest.CrashEverywhere, pass singletontest.Ticks with two
+// A retry on a later day sends nothing, and alerts. For singletontest.CrashEverywhere, pass singletontest.Ticks with two
 // ticks of the same day, at or after the due time.
 
 package samples
@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/solotick/solotick"
@@ -21,6 +20,8 @@ const dueTime = 9*time.Hour + 30*time.Minute
 
 // greetingSchedule is the job's Schedule. It uses dueTime, because an earlier schedule would send nothing.
 var greetingSchedule = fmt.Sprintf("cron(%d %d * * ? *)", dueTime%time.Hour/time.Minute, dueTime/time.Hour)
+
+var errExpired = errors.New("the remaining greetings expired; a rerun does not send them")
 
 type greeter interface {
 	Birthdays(ctx context.Context, day, after string) (customers []string, more bool, err error)
@@ -46,20 +47,22 @@ func greetToday(ctx context.Context, run *solotick.Run, zone *time.Location, fir
 		}
 	}
 
-	return solotick.Items(ctx, run, solotick.Loop[string]{
+	err := solotick.Items(ctx, run, solotick.Loop[string]{
 		List: func(ctx context.Context, after string) ([]string, bool, error) {
 			return mail.Birthdays(ctx, day, after)
 		},
 		Key: func(customer string) string { return customer },
 		Handle: func(ctx context.Context, customer, _ string) error {
 			if time.Now().In(zone).Format(time.DateOnly) > day { // a retry can run days after its tick
-				slog.WarnContext(ctx, "greeting expired", "day", day, "customer", customer) //nolint:sloglint // handlers use the default logger
-				run.Count("expired", 1)
-				return nil
+				return errExpired
 			}
 			return mail.Greet(ctx, customer, "birthday/"+day+"/"+customer)
 		},
 	})
+	if errors.Is(err, errExpired) { // an error after Commit causes an alert, but no retry
+		return errors.Join(run.Commit(ctx), err)
+	}
+	return err
 }
 
 // dueDay returns the date of the latest due time at or before t. It counts in UTC, which has no clock changes.

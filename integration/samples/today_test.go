@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,11 +46,29 @@ func (m *birthdayMail) program(*singletontest.Process) singleton.Work {
 	return func(ctx context.Context, run *solotick.Run) error { return greetToday(ctx, run, m.zone, m.firstDay, m) }
 }
 
+// acceptingExpiry is like program, but succeeds in a forced rerun of a past day, which only reports the expiry.
+func (m *birthdayMail) acceptingExpiry(p *singletontest.Process) singleton.Work {
+	return func(ctx context.Context, run *solotick.Run) error {
+		if err := m.program(p)(ctx, run); !errors.Is(err, errExpired) {
+			return err
+		}
+		return nil
+	}
+}
+
 func (m *birthdayMail) check(want []string) error {
 	if !slices.Equal(m.keys, want) {
 		return fmt.Errorf("sent %v, want %v", m.keys, want)
 	}
 	return nil
+}
+
+// wantExpiry checks the error that an alert would quote. An empty text means that there is no alert.
+func wantExpiry(t *testing.T, got singletontest.Ended, text string) {
+	t.Helper()
+	if reported := got.Result.Error; !strings.Contains(reported, text) || (text == "" && reported != "") {
+		t.Errorf("reported %q, want %q", reported, text)
+	}
 }
 
 func greetings(days ...string) (keys []string) {
@@ -100,7 +119,7 @@ func TestGreetTodaySendsOnlyOnTheDayAndOnce(t *testing.T) {
 				mail := &birthdayMail{zone: zone, firstDay: first}
 				must(w.T, sequence.Run(sequence.Sample{
 					Schedule: func(n int) time.Time { return scheduledGreeting(w.T, first, n, zone) },
-					Deliver:  sequence.InWorld(w, unbounded, mail.program),
+					Deliver:  sequence.InWorld(w, unbounded, mail.acceptingExpiry),
 					Check:    func(s sequence.State) error { return mail.check(want[s.Step]) },
 				}))
 			})
@@ -126,7 +145,7 @@ func TestGreetTodayLeavesDayToItsDueTime(t *testing.T) {
 
 				early := w.Deliver(unbounded, mail.program, manualAt(next.Add(-time.Second)))
 				wantOutcome(w.T, early, singleton.Completed)
-				wantCount(w.T, early, "expired", 0)
+				wantExpiry(w.T, early, "")
 				must(w.T, mail.check(greetings("2000-01-02")))
 
 				w.Finish(unbounded, mail.program, singletontest.At(next))
@@ -162,9 +181,10 @@ func TestGreetTodayDropsRemainingGreetingsAfterMidnight(t *testing.T) {
 	for name, tc := range map[string]struct {
 		retry time.Time
 		want  []string
+		alert string
 	}{
-		"before midnight": {midnight.Add(-time.Minute), greetings("2000-01-02")},
-		"after midnight":  {midnight.Add(time.Minute), greetings("2000-01-02")[:1]},
+		"before midnight": {midnight.Add(-time.Minute), greetings("2000-01-02"), ""},
+		"after midnight":  {midnight.Add(time.Minute), greetings("2000-01-02")[:1], `greetings expired; a rerun does not send them (item "bob")`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			singletontest.Test(t, func(w *singletontest.World) {
@@ -175,7 +195,7 @@ func TestGreetTodayDropsRemainingGreetingsAfterMidnight(t *testing.T) {
 				mail.failing = ""
 				got := w.Deliver(unbounded, mail.program, events.Tick{Time: greetingTick})
 				wantOutcome(w.T, got, singleton.Completed)
-				wantCount(w.T, got, "expired", len(birthdayCustomers)-len(tc.want))
+				wantExpiry(w.T, got, tc.alert)
 				wantCount(w.T, got, "items_skipped", 0)
 
 				w.Finish(unbounded, mail.program, singletontest.At(greetingTick.AddDate(0, 0, 1)))
