@@ -16,7 +16,7 @@ const recordLiteral = `{
 	"job": {"job": "report", "schedule": "rate(1 hour)"}, "state": "failing", "reason": "timeout",
 	"last_run": 1, "last_tick": 2, "quiet_since": 3, "recovered": 4, "rerun": true, "off": true, "mixed_outage": true,
 	"skipped": 5, "skipped_through": 6, "skipped_keys": "xsHJqchUPx4", "skips_reported": 7, "skipped_again": 8,
-	"undone": 9, "ignored": 10, "gap": 11, "gap_reported": 12, "missed": 13, "missed_reported": 14,
+	"undone": 9, "ignored": 10, "gap": 11, "restarted": 29, "unrepaired": 30, "gap_reported": 12, "missed": 13, "missed_reported": 14,
 	"cause": 15, "cause_tick": 16, "paused": 17, "blocked": 18, "spared": 19, "waiting": 20,
 	"remind_at": 26, "relapsed": 27, "wait_reported": 28, "closed": 21, "trigger": "rule/hourly", "ends": 22, "seen": 23, "lost_at": 24, "outside_since": 25
 }`

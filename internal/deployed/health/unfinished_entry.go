@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
@@ -119,6 +120,12 @@ func (e Entry) Includes(tick time.Time) bool {
 	default:
 		return !tick.Before(e.First) && !tick.After(e.Last)
 	}
+}
+
+// Pages reports whether the entry opens an incident: a handler has left work or restarted its loop, so a completed
+// tick can lack pages although no run failed. An operator's skip does not count.
+func (e Entry) Pages() bool {
+	return e.Level.Unhealthy() && (e.Kind == KindWorkLeft || itemloop.WasCalledAgain(e.Ignored.Err))
 }
 
 // mayBeHandled reports whether the entry is one tick's skipped items, which a later tick or its retry may

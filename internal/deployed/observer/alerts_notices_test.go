@@ -95,7 +95,9 @@ func TestWorkLeftCausesOneAlertWhoseCommandFinishesIt(t *testing.T) {
 			if got, left := pages.take(), s.look(); !slices.Equal(got, c.rerun) || len(left.Undone) > 0 || left.Ignored != nil {
 				s.Errorf("the rerun handled %v, want %v; notices: %v", got, c.rerun, left)
 			}
-			wantOneAlert(s)
+			if all := s.alertsSince(0); len(all) != 2 || !strings.HasSuffix(all[1].subject, "recovered") {
+				s.Errorf("got %v, want a recovery after the rerun", all)
+			}
 		})
 	}
 }

@@ -19,7 +19,7 @@ import (
 //   - A pause is deliberate.
 //   - A job with after has no trigger that could bypass its lock, so it only disappears.
 //   - The observer can start an undelivered tick of a long job itself.
-//   - Ticks with skipped items, ignored errors or work left are completed.
+//   - Ticks with skipped items or ignored errors are completed. Work left has separate tests.
 var stopsTicks = []string{"fail", "lost events", "kill", "timeout", "init", "undelivered", "disable", "delete", "rollback", "bypass"}
 
 // A pagerWatch observes the pager from the start of a fault.
