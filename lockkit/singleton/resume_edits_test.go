@@ -51,7 +51,7 @@ func TestClearCursorRestartsSameTick(t *testing.T) {
 			y.deliver(shortJob, dueOn(3), y.showsInterval)
 			return y.effects
 		}},
-		"then a rename": {want: "[1-3]", play: func(y *story) any {
+		"then a rename": {want: "[1-2 2-3]", play: func(y *story) any {
 			renamed := shortJob
 			renamed.Name = "new"
 			y.once(renamed, dueOn(2), y.pages(3, 0, y.failsOnce(1, err503)))
