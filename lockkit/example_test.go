@@ -34,7 +34,7 @@ func Example() {
 	if err := locktest.CreateTable(ctx, client, "shop", "pk", "sk"); err != nil {
 		panic(err)
 	}
-	locks, err := lockkit.New(client, "shop", lockkit.WithAdaptivePolling(), lockkit.WithClockExpiry(5*time.Second))
+	locks, err := lockkit.New(client, "shop", lockkit.WithClockExpiry(5*time.Second))
 	if err != nil {
 		panic(err)
 	}
