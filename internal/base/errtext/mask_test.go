@@ -112,7 +112,12 @@ func TestMaskReplacesValuesOfSecretVariables(t *testing.T) {
 		"SECRET_KEY_BASE=0a1b2c3d4e5f0a1b2c3d":        true,
 		"AWS_SECRET_ACCESS_KEY=/Made1Up2/Ab3Cd4Ef5Gh": true,
 		"API_TOKEN=made-up-1":                         true,
+		"AUTH_HEADER=Bearer Made1Up2Ab3Cd4Ef5Gh":      true,
+		"AUTHORIZATION=Basic Made1Up2Ab3Cd4Ef5Gh":     true,
 
+		"API_KEY_HEADER=Ocp-Apim-Subscription-Key":    false,
+		"PWD=/srv/Shop Jobs/2026":                     false,
+		"PWD=/srv/releases/0a1b2c3d4e5f0a1b2c3d":      false,
 		"POSTGRES_PASSWORD=postgres":                  false,
 		"DB_PASSWORD=abc1":                            false,
 		"DB_SECRET=shop-database-credentials":         false,

@@ -58,14 +58,15 @@ func secretOf(name, value string) string {
 
 	// SECRET_NAME and TOKEN_TABLE only say where a secret is.
 	locates := slices.Contains([]string{
-		"arn", "bucket", "dir", "endpoint", "file", "header", "host", "id", "name", "param", "parameter", "path", "prefix", "queue", "table", "uri", "url",
+		"arn", "bucket", "dir", "endpoint", "file", "host", "id", "name", "param", "parameter", "path", "prefix", "queue", "table", "uri", "url",
 	}, last)
+	isWorkingDirectory := name == "PWD"
 	isFencingToken := last == "token" && isNumber(value)
 	certain := isSecret(name) || last == "pass" || last == "pwd" || has("password", "passwd", "passphrase")
-	possible := has("apikey", "auth", "credential", "credentials", "key", "keys", "salt", "secret", "secrets", "token", "tokens")
+	possible := has("apikey", "auth", "authorization", "credential", "credentials", "key", "keys", "salt", "secret", "secrets", "token", "tokens")
 
 	switch {
-	case locates, isFencingToken, !certain && !possible, isHarmless(value):
+	case locates, isWorkingDirectory, isFencingToken, !certain && !possible, isHarmless(value):
 		return ""
 	case certain, looksRandom(value) && !camelCase.MatchString(value): // SORT_KEY names an attribute
 		return value
