@@ -19,7 +19,8 @@ const (
 	// withStartTimeout is how long the --with commands have to start listening, including any
 	// compile time.
 	withStartTimeout = 20 * time.Second
-	// withFailTime is how long the jobs wait for a --with command to fail, if no address shows that it has started.
+	// withFailTime is how long the jobs wait for a --with command to fail, if they have no local
+	// address, or one is already in use.
 	withFailTime = 2 * time.Second
 )
 
@@ -37,7 +38,8 @@ func (p *Playground) startWith(ctx context.Context) error {
 	}
 
 	// An address that is already in use belongs to another process, such as another checkout's mock.
-	awaited := slices.DeleteFunc(p.serviceAddresses(), func(address string) bool { return isListening(ctx, address) })
+	all := p.serviceAddresses()
+	awaited := slices.DeleteFunc(slices.Clone(all), func(address string) bool { return isListening(ctx, address) })
 	for _, command := range p.options.With {
 		p.started.Go(func() {
 			if err := p.runWith(ctx, command); err != nil {
@@ -46,7 +48,7 @@ func (p *Playground) startWith(ctx context.Context) error {
 		})
 	}
 
-	if len(awaited) == 0 {
+	if len(awaited) == 0 || len(awaited) < len(all) {
 		wait.For(ctx, withFailTime)
 	}
 	p.awaitAddresses(ctx, awaited)

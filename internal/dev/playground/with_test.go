@@ -3,6 +3,7 @@ package playground
 import (
 	"errors"
 	"net"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -36,6 +37,40 @@ func TestFailedWithCommandStopsPlaygroundBeforeFirstJob(t *testing.T) {
 	if events.Load() > 0 {
 		t.Error("a job has started")
 	}
+}
+
+// A mock that starts quickly must not shorten the wait for a second mock, whose address is taken.
+func TestListeningWithCommandDoesNotHideTakenAddress(t *testing.T) {
+	taken := httptest.NewServer(nil)
+	defer taken.Close()
+	free := httptest.NewServer(nil)
+	free.Close()
+
+	o := stockOptions(t)
+	o.Functions[0].Env["SHOP_URL"] = taken.URL
+	o.Functions[0].Env["MAIL_URL"] = free.URL
+	o.With = []string{"echo started; sleep 0.3; exit 3"}
+	o.WithOut = listenOnWrite{t, free.Listener.Addr().String()}
+	p, _ := mustOpen(t, o)
+
+	if err := p.awaitWith(); !errors.Is(err, ErrWithFailed) {
+		t.Errorf("got %v, want %v", err, ErrWithFailed)
+	}
+}
+
+// listenOnWrite acts as a mock that listens as soon as a command prints a line.
+type listenOnWrite struct {
+	t       *testing.T
+	address string
+}
+
+func (l listenOnWrite) Write(line []byte) (int, error) {
+	listener, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", l.address)
+	if err != nil {
+		return 0, err
+	}
+	l.t.Cleanup(func() { _ = listener.Close() })
+	return len(line), nil
 }
 
 func TestLateFailureOfWithCommandStopsCommand(t *testing.T) {
