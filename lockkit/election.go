@@ -142,9 +142,10 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 		o.keepTrying = false
 		o.onResponse = logRecovery
 	}
+	pollAtRenewals := func(o *acquireOptions) { o.atRenewals = true }
 
 	for {
-		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, PollAtRenewals(), returnFailures)...)
+		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, pollAtRenewals, returnFailures)...)
 		if err == nil {
 			return l, nil
 		}

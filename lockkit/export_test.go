@@ -66,6 +66,9 @@ func CacheObservation(t *LockTable, name, holder string, lease, after time.Durat
 // IsCached reports whether the lock is in the observation cache.
 func IsCached(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
 
+// PollAtRenewals selects the polling schedule of elections and job runs.
+func PollAtRenewals() AcquireOption { return func(o *acquireOptions) { o.atRenewals = true } }
+
 // SetRandom replaces the source of poll jitter.
 func SetRandom(t *LockTable, random func() float64) { t.random = random }
 

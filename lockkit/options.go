@@ -26,7 +26,7 @@ type acquireOptions struct {
 	keepTrying       bool
 	giveUpWhenAlive  bool
 	giveUpOnSchedule bool
-	atRenewals       bool // set by PollAtRenewals
+	atRenewals       bool // omits the quick polls; set by OnHeld and by elections
 	onHeld           func(context.Context, Sighting) bool
 	lookEarly        func(Sighting) time.Duration // set by LookEarly; cleared after the first call
 	onDate           func(time.Time)              // set by OnDate; cleared after the first call
@@ -73,10 +73,6 @@ func WithoutTTL() AcquireOption { return func(o *acquireOptions) { o.noTTL = tru
 // has no effect on TryAcquire.
 func KeepTrying() AcquireOption { return func(o *acquireOptions) { o.keepTrying = true } }
 
-// PollAtRenewals is a hook for the job runner. It makes Acquire poll only after each expected
-// renewal, as an election does. [WithAdaptivePolling] and [WithPollInterval] override it.
-func PollAtRenewals() AcquireOption { return func(o *acquireOptions) { o.atRenewals = true } }
-
 // CountRequests is a hook for the job runner. It increments n for every DynamoDB request of the
 // acquire and its lease, including retries. Transactions sent by [Lease.Write] are not counted.
 func CountRequests(n *atomic.Int64) AcquireOption { return func(o *acquireOptions) { o.requests = n } }
@@ -116,8 +112,14 @@ type Sighting struct {
 // The callback runs on Acquire's goroutine and should honor ctx. It may block and send
 // requests, which delays the next poll but never shortens the wait for a takeover. It must not
 // acquire the same lock.
+//
+// With this option, Acquire polls only after each expected renewal, unless the table has
+// [WithAdaptivePolling] or [WithPollInterval].
 func OnHeld(giveUp func(ctx context.Context, s Sighting) bool) AcquireOption {
-	return func(o *acquireOptions) { o.onHeld = giveUp }
+	return func(o *acquireOptions) {
+		o.onHeld = giveUp
+		o.atRenewals = true
+	}
 }
 
 // LookEarly is a hook for the job runner. It makes Acquire poll once ahead of its normal schedule.

@@ -118,7 +118,7 @@ func TestOnHeldRunsOnEachPoll(t *testing.T) {
 		time.Sleep(time.Second)
 		w.db.ResetRequests()
 		var seen []lockkit.Sighting
-		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.PollAtRenewals(), lockkit.OnHeld(func(ctx context.Context, s lockkit.Sighting) bool {
+		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.OnHeld(func(ctx context.Context, s lockkit.Sighting) bool {
 			if ctx.Err() != nil {
 				t.Error("the callback's context is canceled")
 			}

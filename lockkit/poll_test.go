@@ -118,7 +118,7 @@ func TestAdaptivePollingContinuesAfterThrottledPolls(t *testing.T) {
 		})
 		ctx, cancel := context.WithTimeout(w.t.Context(), 3*time.Second)
 		defer cancel()
-		l, err := w.process().Acquire(ctx, name, lease, countSightings)
+		l, err := w.process(lockkit.WithAdaptivePolling()).Acquire(ctx, name, lease, countSightings)
 		if err != nil {
 			w.t.Fatal(err)
 		}

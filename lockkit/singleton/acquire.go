@@ -49,7 +49,7 @@ func (inv *invocation) acquire(ctx context.Context, claim plan.Claim, res *Resul
 	c.stop = stop
 
 	began := time.Now()
-	lease, err := c.acquireInOrder(waiting, lockkit.TokenAbove(claim.Floor), lockkit.PollAtRenewals(),
+	lease, err := c.acquireInOrder(waiting, lockkit.TokenAbove(claim.Floor),
 		lockkit.OnHeld(c.onHeld), lockkit.LookEarly(c.pollEarly), lockkit.Labelled(inv.label()), lockkit.KeepTrying(), lockkit.WithoutTTL(),
 		lockkit.Extend(ext), lockkit.CountRequests(&inv.requests), lockkit.OnDate(inv.serverTime.setDate))
 	if c.timeout != nil {

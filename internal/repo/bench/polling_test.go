@@ -18,7 +18,7 @@ import (
 )
 
 // atRenewals selects the polling schedule of elections and job runs.
-var atRenewals = lockkit.PollAtRenewals()
+var atRenewals = lockkit.OnHeld(func(context.Context, lockkit.Sighting) bool { return false })
 
 // TestShortWaits measures the wait for a lock that each caller holds for 30 ms, without any option.
 func TestShortWaits(t *testing.T) {

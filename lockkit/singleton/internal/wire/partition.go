@@ -107,8 +107,9 @@ func Completed(item lockkit.Item, tick time.Time) bool {
 // writes fail. It returns the lock's new fencing token, or a [lockkit.HeldError] if the holder is
 // alive. A takeover takes as long as the holder's lease.
 func (s Store) Vacate(ctx context.Context, name string) (token int64, err error) {
-	lease, err := s.Locks.Acquire(ctx, name, job.DefaultLease,
-		lockkit.GiveUpWhenAlive(), lockkit.GiveUpOnSchedule(), lockkit.PollAtRenewals(), lockkit.WithoutTTL(), lockkit.CountRequests(s.Requests))
+	// Unlike GiveUpOnSchedule, OnHeld omits the quick polls, which a dead holder would waste.
+	isAlive := func(_ context.Context, seen lockkit.Sighting) bool { return seen.Alive || seen.OnSchedule }
+	lease, err := s.Locks.Acquire(ctx, name, job.DefaultLease, lockkit.OnHeld(isAlive), lockkit.WithoutTTL(), lockkit.CountRequests(s.Requests))
 	if err != nil {
 		return 0, err
 	}
