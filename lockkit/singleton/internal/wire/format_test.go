@@ -78,7 +78,8 @@ func TestStoredFormatOfStart(t *testing.T) {
 		StartWait{First: milli(2), Last: milli(3), Calendar: milli(1)}, ReadStartWait)
 	stored.Complete(t, wait)
 
-	moved := pin(t, AttrMoved, stored.Item{"moved": stored.Item{"to": "report", "at": 1}}, Moved{To: "report", At: milli(1)},
+	moved := pin(t, AttrMoved, stored.Item{"moved": stored.Item{"to": "report", "stack": "shop", "at": 1}},
+		Moved{To: "report", Stack: "shop", At: milli(1)},
 		func(item lockkit.Item) Moved { m, _ := ReadMoved(item); return m })
 	stored.Complete(t, moved)
 }
