@@ -73,6 +73,10 @@ func errsAfterCommit(ctx context.Context, run *singleton.Run) error {
 	return errors.Join(run.Commit(ctx), simulation.ErrDown)
 }
 
+func errsAfterLoop(ctx context.Context, run *singleton.Run) error {
+	return errors.Join(pagesWithFailures(0)(ctx, run), simulation.ErrDown)
+}
+
 // wantEvents checks all alert events, each as "ACTION STATE".
 func (j pagedJob) wantEvents(want ...string) {
 	j.Helper()
@@ -163,6 +167,26 @@ func TestOtherErrorsDoNotHideRestartedLoop(t *testing.T) {
 	})
 }
 
+func TestSkipsAfterClosedWorkLeftDoNotPage(t *testing.T) {
+	withPagedJob(t, func(j pagedJob) {
+		j.tick(leavesWork())
+		runAdvice(j.Installation, j.WantMessages("export completed with work left"), "--close")
+
+		for range 4 { // the lock item then merges its two oldest entries
+			j.tick(errsAfterLoop)
+			j.Want(0, "progress export --skip --reason stuck --yes")
+			j.PassTicks(j.f, 2)
+		}
+
+		for _, e := range j.Alerts()[1:] {
+			if e.State == "work_left" {
+				j.Errorf("a skip has paged: %s", e.Summary)
+			}
+		}
+		wantIncident(j.Installation, false)
+	})
+}
+
 func TestClosureDuringPauseResolvesIncompleteTick(t *testing.T) {
 	withPagedJob(t, func(j pagedJob) {
 		j.tick(leavesWork())
@@ -180,9 +204,7 @@ func TestClosureDuringPauseResolvesIncompleteTick(t *testing.T) {
 
 func TestOperatorsSkipAfterLoopDoesNotPage(t *testing.T) {
 	withPagedJob(t, func(j pagedJob) {
-		j.tick(func(ctx context.Context, run *singleton.Run) error {
-			return errors.Join(pagesWithFailures(0)(ctx, run), simulation.ErrDown)
-		})
+		j.tick(errsAfterLoop)
 		j.Want(0, "progress export --skip --reason stuck --yes")
 		j.PassTicks(j.f, 2)
 

@@ -151,10 +151,22 @@ func (l UndoneList) Add(u Undone) UndoneList {
 	a, b := l[0], l[1]
 	l[1] = Undone{
 		Since: slices.MinFunc([]time.Time{a.Since, b.Since}, time.Time.Compare), Tick: b.Tick,
-		At: slices.MaxFunc([]time.Time{a.At, b.At}, time.Time.Compare), Ticks: a.Ticks + b.Ticks,
-		Skipped: a.Skipped && b.Skipped,
+		At: mergedTime(a, b), Ticks: a.Ticks + b.Ticks, Skipped: a.Skipped && b.Skipped,
 	}
 	return l[1:]
+}
+
+// mergedTime returns the later At of two entries. It ignores the time of a skip beside work left, which would
+// look new, and page again.
+func mergedTime(a, b Undone) time.Time {
+	switch {
+	case a.Skipped && !b.Skipped:
+		return b.At
+	case b.Skipped && !a.Skipped:
+		return a.At
+	default:
+		return slices.MaxFunc([]time.Time{a.At, b.At}, time.Time.Compare)
+	}
 }
 
 // Without returns a copy of l without the work that a rerun of the interval (since, tick] has done. An
