@@ -28,6 +28,18 @@ type storedError struct {
 	Rerun int64 `json:"rerun,omitempty"`
 }
 
+// clearedText replaces the text of an older error.
+const clearedText = "see the history"
+
+// clearText keeps only the mark of a restarted loop, without which the error's incident would be resolved.
+func (e *storedError) clearText() {
+	if itemloop.WasCalledAgain(e.Err) {
+		e.Err = itemloop.CalledAgain + clearedText
+	} else {
+		e.Err = ""
+	}
+}
+
 // recordIgnored copies the error that a run has ignored. The ledger keeps one error for each tick, so the error
 // replaces an earlier copy, but only if it is newer than that copy and than any rerun of the tick.
 func (l *ledger) recordIgnored(ignored control.IgnoredError) {
@@ -47,7 +59,7 @@ func (l *ledger) recordIgnored(ignored control.IgnoredError) {
 // else the oldest of all.
 func (l *ledger) limitIgnored() {
 	if withoutText := len(l.Ignored) - maxErrorTexts; withoutText > 0 {
-		l.Ignored[withoutText-1].Err = "" // earlier calls have cleared the older texts
+		l.Ignored[withoutText-1].clearText() // earlier calls have cleared the older texts
 	}
 	if len(l.Ignored) <= maxIgnored {
 		return
@@ -91,7 +103,7 @@ func (r Report) ignoredEntries() (entries []Entry) {
 	}
 	for _, stored := range r.ledger.Ignored {
 		ignored := control.IgnoredError{Tick: fromMilli(stored.Tick), At: fromMilli(stored.At), AfterCommit: stored.AfterCommit}
-		ignored.Err = cmp.Or(stored.Err, "see the history")
+		ignored.Err = cmp.Or(stored.Err, clearedText)
 		justRerun := wholeTickRerun(r.Lock, ignored.Tick, ignored.At) // the ledger may not show that rerun yet
 		rerun := stored.Rerun != 0 || justRerun
 		completed := !ignored.Tick.After(r.Lock.Tick)

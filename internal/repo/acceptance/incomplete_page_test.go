@@ -167,6 +167,17 @@ func TestOtherErrorsDoNotHideRestartedLoop(t *testing.T) {
 	})
 }
 
+func TestManyLaterErrorsDoNotResolveRestartedLoop(t *testing.T) {
+	withPagedJob(t, func(j pagedJob) {
+		j.tick(restartsLoop())
+		for range 21 { // the observer keeps only 20 error texts
+			j.tick(errsAfterCommit)
+		}
+
+		j.wantEvents("trigger ignored_error")
+	})
+}
+
 func TestSkipsAfterClosedWorkLeftDoNotPage(t *testing.T) {
 	withPagedJob(t, func(j pagedJob) {
 		j.tick(leavesWork())
