@@ -27,7 +27,7 @@ func (r Record) newPages(o Observation, now time.Time) (_ Record, list []notice)
 	}
 
 	before := r
-	restartIsDue := r.Unrepaired == 0 || now.Sub(time.UnixMilli(r.Ignored)) >= ignoredEvery
+	restartIsDue := !r.hasOpenPage(o) || now.Sub(time.UnixMilli(r.Ignored)) >= ignoredEvery
 	for _, entry := range o.pagingEntries(0) {
 		at := entry.At.UnixMilli()
 		switch isRestart := entry.Kind == health.KindIgnoredError; {
@@ -44,6 +44,14 @@ func (r Record) newPages(o Observation, now time.Time) (_ Record, list []notice)
 		list = append(list, r.pageOf(entry))
 	}
 	return r, list
+}
+
+// hasOpenPage reports whether an entry that has paged is still unfinished.
+func (r Record) hasOpenPage(o Observation) bool {
+	hasPaged := func(e health.Entry) bool {
+		return e.Kind == health.KindWorkLeft || e.At.UnixMilli() <= r.restartsReported()
+	}
+	return r.Unrepaired != 0 && slices.ContainsFunc(o.pagingEntries(r.Unrepaired), hasPaged)
 }
 
 // restartsReported returns the time through which restarted loops are reported. Earlier releases reported them like

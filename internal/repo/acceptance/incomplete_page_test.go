@@ -178,6 +178,21 @@ func TestManyLaterErrorsDoNotResolveRestartedLoop(t *testing.T) {
 	})
 }
 
+func TestRepairOfRestartedLoopRevealsNextRestart(t *testing.T) {
+	withPagedJob(t, func(j pagedJob) {
+		const subject = "export completed despite an error"
+		j.tick(restartsLoop())
+		j.tick(restartsLoop()) // waits for the daily limit
+
+		for range 2 {
+			runAdvice(j.Installation, j.WantMessages(subject), "--force")
+			j.Pass(15 * time.Minute)
+		}
+
+		j.wantEvents("trigger ignored_error", "trigger ignored_error", "resolve recovered")
+	})
+}
+
 func TestSkipsAfterClosedWorkLeftDoNotPage(t *testing.T) {
 	withPagedJob(t, func(j pagedJob) {
 		j.tick(leavesWork())
