@@ -176,7 +176,7 @@ func TestLoadExplainsInvalidSettings(t *testing.T) {
 		{`{"finishWithin": 3600, "retries": 9}`, "nanoseconds", `"function"`},
 		{`{"lease": "500ms"}`, "500ms", "nanoseconds"},
 		{`{"name": "report", "lease": 30}`, "nanoseconds", `"function"`},
-		{`{"finishWithin": "1d"}`, `"24h"`, `"name"`},
+		{`{"finishWithin": "1d"}`, "the units h, m or s", `"name"`},
 	} {
 		_, err := trigger.Load(func(name string) string { return map[string]string{"SOLOTICK_SPEC": c.spec}[name] })
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), c.unwanted) {

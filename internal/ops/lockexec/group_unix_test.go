@@ -79,7 +79,8 @@ func awaitLeftovers(t *testing.T, tree tree, want ...string) {
 }
 
 func TestGroupTreeNamesLeftoverButNotOrphanedSleep(t *testing.T) {
-	tree, pid := groupAfterExit(t, "sleep 600 & tail -f /dev/null & echo $!")
+	// GNU tail exits if its output is a closed pipe.
+	tree, pid := groupAfterExit(t, "sleep 600 & tail -f /dev/null >/dev/null & echo $!")
 	awaitLeftovers(t, tree, `"tail" (PID `+pid+")")
 }
 
