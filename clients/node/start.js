@@ -62,7 +62,7 @@ function watchSince(run, start) {
  */
 function askForStart(start, calendar) {
   endRun(start.pipe, { Event: "NoStart", Calendar: calendar });
-  throw new RunError("NoStart", "the job is new or renamed, and waits for a start: run solotick why");
+  throw new RunError("NoStart", "the job is new or renamed, and waits for a start: run solotick why JOB");
 }
 
 exports.askForStart = askForStart;

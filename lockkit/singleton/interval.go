@@ -12,7 +12,7 @@ import (
 
 // ErrNoStart means that a deployed job has asked for its interval, but has neither completed a tick nor been
 // given a start. The job may be new, or it may replace a job that has already done the earlier work.
-var ErrNoStart = errors.New("the job is new or renamed, and waits for a start: run solotick why")
+var ErrNoStart = errors.New("the job is new or renamed, and waits for a start: run solotick why JOB")
 
 var (
 	errLateFirstRun = fmt.Errorf("%s has passed, so %w", firstrun.Variable, ErrNoStart)

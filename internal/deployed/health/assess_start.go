@@ -56,7 +56,7 @@ func (r Report) WaitText() string {
 
 // FirstWaitText is like [Report.WaitText], for a report that has already said that the job waits.
 func (r Report) FirstWaitText() string {
-	return "it has needed one since " + formatTime(r.firstWait()) + ", and no work is lost " + whileWaiting(r.job)
+	return "it has no progress, so it cannot tell where its work begins. It has waited since " + formatTime(r.firstWait()) + ", and no work is lost " + whileWaiting(r.job)
 }
 
 // firstWait returns the first tick that waited. For a job without ticks, it returns the start of the last run.

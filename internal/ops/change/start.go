@@ -44,7 +44,8 @@ func startAt(ctx context.Context, c *operator.Client, e Edit, at time.Time) (Cha
 			at.Format(time.RFC3339), earliest.Format(time.DateOnly), earliest.Format(time.RFC3339))
 	}
 	if e.Seen.HasStart() && (at.Equal(e.Seen.Stated) || at.Equal(e.Seen.Tick)) {
-		return Changed{Job: name, Control: events.ControlStartAt, Text: fmt.Sprintf("%s already has the start %s.", name, e.moment(at))}, nil
+		text := fmt.Sprintf("%s already has progress up to %s, and needs no start.", name, e.moment(e.Seen.Tick))
+		return Changed{Job: name, Control: events.ControlStartAt, Text: text}, nil
 	}
 
 	start, err := e.readStart(ctx, c)
