@@ -71,7 +71,7 @@ var modeFlags = []string{"from", "to", "crash", "yes", "stack", "table", "scenar
 // readFlag adds a line's value to the defaults. It also sets the flag, unless the flag is repeatable or
 // is on the command line.
 func readFlag(cmd *cobra.Command, line string, defaults map[*pflag.Flag][]string) error {
-	name, value, hasValue, err := parseFlag(line)
+	name, value, hasValue, err := parseFlag(cmd.Root(), line)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func readFlag(cmd *cobra.Command, line string, defaults map[*pflag.Flag][]string
 	case flag == nil && isLocalFlag(cmd.Root(), name):
 		return nil
 	case flag == nil:
-		return fmt.Errorf("unknown flag %+q: see `solotick up --help`", "--"+name)
+		return fmt.Errorf("unknown flag %+q: see `solotick %s --help`", "--"+name, cmd.Name())
 	case slices.Contains(modeFlags, name):
 		return fmt.Errorf("--%s is allowed only on the command line", name)
 	case !hasValue && flag.NoOptDefVal == "":
@@ -111,9 +111,10 @@ func isLocalFlag(root *cobra.Command, name string) bool {
 
 var (
 	// quotation matches quoted text and the character before it. An apostrophe in a word opens no quotation.
-	quotation = regexp.MustCompile(`(?:^|[^\pL\pN])(?:'[^']*'|"[^"]*")`)
-	comment   = regexp.MustCompile(`[\s\pZ]#`)
-	otherFlag = regexp.MustCompile(`[\s\pZ](--[A-Za-z][\w-]*)`)
+	quotation     = regexp.MustCompile(`(?:^|[^\pL\pN])(?:'[^']*'|"[^"]*")`)
+	comment       = regexp.MustCompile(`[\s\pZ]#`)
+	option        = regexp.MustCompile(`[\s\pZ](\p{Pd}{1,2})([A-Za-z][\w-]*)`)
+	otherVariable = regexp.MustCompile(`=.*[\s\pZ]([A-Z][A-Z0-9_]*)=`) // a connection string has lowercase names
 
 	// quoted matches a fully quoted value, optionally after NAME=. Inner quotes are part of the value.
 	quoted            = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*=)?(?:'([^']*)'|"([^"]*)")$`)
@@ -123,7 +124,7 @@ var (
 
 // parseFlag splits a line of the flags file. It strips quotes and a trailing comment, because users copy
 // lines from a shell, but it expands nothing. It rejects a line that a shell would read differently.
-func parseFlag(line string) (name, value string, hasValue bool, err error) {
+func parseFlag(root *cobra.Command, line string) (name, value string, hasValue bool, err error) {
 	// bare has the line's length, but none of its quoted text.
 	bare := quotation.ReplaceAllStringFunc(line, func(match string) string {
 		start := strings.IndexByte(match[:len(match)-1], match[len(match)-1])
@@ -142,15 +143,18 @@ func parseFlag(line string) (name, value string, hasValue bool, err error) {
 	}
 
 	isCommand := name == "with" || name == "command"
-	second := otherFlag.FindStringSubmatch(bare)
+	second := secondFlag(root, bare)
+	variable := otherVariable.FindStringSubmatch(strings.TrimPrefix(bare, "--env="))
 	mayBeText := remark != "" && !strings.ContainsAny(remark[:1], " \t#") // as in "Order #1"
 	switch {
 	case !isFlag || name == "":
 		err = fmt.Errorf("%+q is not a flag: each line must contain one flag, such as --schema tables.json", line)
 	case strings.HasSuffix(bare, `\`):
 		err = errors.New("the line ends with a backslash: remove it and put each flag on one line, or quote the value")
-	case second != nil && !isCommand:
-		err = fmt.Errorf("%s follows --%s: put each flag on its own line, or quote the value", second[1], name)
+	case second != "" && !isCommand:
+		err = fmt.Errorf("%s follows --%s: put each flag on its own line, or quote the value", second, name)
+	case name == "env" && variable != nil:
+		err = fmt.Errorf("%s follows another variable: give each variable its own --env line, or quote the value", variable[1])
 	case mayBeText && name == "env" && !quoted.MatchString(value):
 		err = errors.New("# is ambiguous: add a space after it to start a comment, or quote the value")
 	case name == "env" && shellVariable.MatchString(value):
@@ -159,4 +163,15 @@ func parseFlag(line string) (name, value string, hasValue bool, err error) {
 		err = errors.New(`the value is in typographic quotes: use " or '`)
 	}
 	return name, quoted.ReplaceAllString(value, "${1}${2}${3}"), hasValue, err
+}
+
+// secondFlag returns the first flag after the line's start. A word with mistyped dashes counts only if up or
+// invoke has that flag, because a value can contain another program's options.
+func secondFlag(root *cobra.Command, line string) string {
+	for _, match := range option.FindAllStringSubmatch(line, -1) {
+		if dashes, name := match[1], match[2]; dashes == "--" || isLocalFlag(root, name) {
+			return dashes + name
+		}
+	}
+	return ""
 }

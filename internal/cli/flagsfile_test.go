@@ -82,6 +82,9 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 		"--profile dev",
 		"--scenario",
 		"--env AA=1 --env BB=2",
+		"--env AA=1 -env BB=2",
+		"--env AA=1 –fresh",
+		"--env AA=1 BB=2",
 		"--timeout 1m --env AA=1", // up ignores --timeout
 		"--fresh --debug",
 		"--env AA=1 \\\n--env BB=2",
@@ -137,6 +140,7 @@ func TestFlagsFileKeepsFlagsOfCommand(t *testing.T) {
 
 func TestFlagsFileReadsAnyQuotedValue(t *testing.T) {
 	random := seed.Rand(t)
+	root := newRoot(Console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard})
 	parts := []string{"a", "é", " ", "\u00a0", "#", "--env", "=", `\`, "$1", "“", "”", "'", `"`}
 	for range 2000 {
 		quote := parts[len(parts)-1-random.IntN(2)]
@@ -146,7 +150,7 @@ func TestFlagsFileReadsAnyQuotedValue(t *testing.T) {
 		}
 
 		line := "--env AA=" + quote + text + quote + []string{"", " # note", " #note --x", " # it's"}[random.IntN(4)]
-		if _, value, _, err := parseFlag(line); err != nil || value != "AA="+text {
+		if _, value, _, err := parseFlag(root, line); err != nil || value != "AA="+text {
 			t.Fatalf("%s: got %q, %v", line, value, err)
 		}
 	}
