@@ -109,7 +109,7 @@ func (s Start) unknownPredecessorSteps() []Step {
 	}
 	return slices.Concat(
 		introduce(s.downstreamFirst()+elsewhere, []Step{s.command("redeploy", "LAST_TICK")}),
-		introduce("If it replaces a job that still has its lock, pause that job and copy its progress. For a job in another stack, add --from-stack:", []Step{s.command("rename", oldJob)}),
+		introduce("If it replaces a job that still has its lock, as after a rename, copy that job's progress. First pause that job if it is still deployed. For a job in another stack, add --from-stack:", []Step{s.command("rename", oldJob)}),
 	)
 }
 
