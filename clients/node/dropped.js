@@ -1,11 +1,11 @@
-// Finds a handler that drops the result of its loop and continues. The check reads the source of the
-// call, so it works before the loop starts. It sees only the calling function.
+// Finds a handler that drops the result of its loop and continues, or tests it without await. The check
+// reads the source of the call, so it works before the loop starts. It sees only the calling function.
 //
 // A match ends a deployed function's process, so code that the check does not understand must pass.
 "use strict";
 
 const { fs, path, url } = require("./builtins.js");
-const { dropsResultAndContinues } = require("./flow.js");
+const { dropsResultAndContinues, testsPromise } = require("./flow.js");
 const { after, tokenize } = require("./tokens.js");
 
 const { readFileSync } = fs; // a test can mock the module's functions later
@@ -40,14 +40,20 @@ function check(frame, object, loops) {
   if (!location) return undefined;
   const file = location.startsWith("file:") ? url.fileURLToPath(location) : location;
 
-  const method = findLoop(readFileSync(file, "utf8"), Number(line), Number(column), loops);
-  if (!method || !dropsResultAndContinues(method)) return undefined;
-  return `${path.basename(file)}:${line}: the result of ${method.text} is dropped, so the code after it also runs if the loop is unfinished: ` +
+  const { method, isExact } = findLoop(readFileSync(file, "utf8"), Number(line), Number(column), loops) ?? {};
+  if (!method) return undefined;
+
+  const lacksAwait = isExact && testsPromise(method); // a later method of that name may return no promise
+  if (!lacksAwait && !dropsResultAndContinues(method)) return undefined;
+
+  const dropped = lacksAwait ? "dropped for lack of await" : "dropped";
+  return `${path.basename(file)}:${line}: the result of ${method.text} is ${dropped}, so the code after it also runs if the loop is unfinished: ` +
     `write \`if (!(await ${object}.${method.text}(...))) return;\``;
 }
 
 /**
- * Returns the name of the loop that is called at a position. A source map can give the statement's column.
+ * Returns the name of the loop that is called at a position, and whether the name is exactly there. A source map can
+ * give the statement's column.
  * @param {string} source @param {number} line @param {number} column @param {string[]} loops
  */
 function findLoop(source, line, column, loops) {
@@ -60,7 +66,7 @@ function findLoop(source, line, column, loops) {
   const first = tokenize(source.slice(from, start + reach)).find((token) => token.start >= start - from);
   const onLine = first ? [first, ...after(first)].filter((token) => token.start < end - from) : [];
   const found = onLine.find((token) => [...loops, ";", ",", "{"].includes(token.text)); // a minified line has many statements
-  return found && loops.includes(found.text) ? found : undefined;
+  return found && loops.includes(found.text) ? { method: found, isExact: found === first } : undefined;
 }
 
 /**

@@ -32,6 +32,39 @@ function dropsResultAndContinues(method) {
 }
 
 /**
+ * Reports whether the promise of a method's call is negated, or is a whole condition. A promise is always truthy.
+ * @param {Token} method
+ */
+function testsPromise(method) {
+  const [call, next] = from(after(method), "("); // also skips type arguments
+  if (!call || !["(", "<"].includes(after(method)[0]?.text ?? "")) return false;
+
+  const [previous, beforePrevious] = beforeReceiver(method);
+  if (previous?.text === "!") {
+    const isTypeAssertion = endsExpression(beforePrevious);
+    const usesMember = /^(?:\??\.|[([`!])/.test(next?.text ?? "");
+    return !isTypeAssertion && !usesMember;
+  }
+
+  const isAlone = !previous && !next && method.parent?.text === "(";
+  return isAlone && ["if", "while"].includes(before(method.parent ?? method)[0]?.text ?? "");
+}
+
+/**
+ * Returns the tokens before the expression whose method is called, from the nearest.
+ * @param {Token} method
+ */
+function beforeReceiver(method) {
+  const tokens = before(method);
+  while ([".", "?."].includes(tokens[0]?.text ?? "")) {
+    tokens.shift();
+    if (tokens[0]?.text === "(") tokens.shift();
+    if (isWord(tokens[0]) && endsExpression(tokens[0])) tokens.shift(); // await is not part of the expression
+  }
+  return tokens;
+}
+
+/**
  * Returns the kind of statement that has an expression as its start, or as one of its comma-separated parts.
  * @param {Token} start the expression's first token
  * @returns {"expression" | "return" | undefined}
@@ -167,3 +200,4 @@ function from(tokens, text) {
 }
 
 exports.dropsResultAndContinues = dropsResultAndContinues;
+exports.testsPromise = testsPromise;

@@ -10,6 +10,7 @@ const { tokenize } = require("solotick/tokens.js");
 
 const page = () => [[], undefined];
 const work = (...values) => void (globalThis.worked = values); // a minifier must keep the call
+const settle = () => new Promise(setImmediate); // a fake loop needs no I/O
 const days = new Calendar({ unit: "day", timeZone: "UTC", first: "2026-01-01" });
 const tick = new Date("2026-01-03");
 
@@ -128,6 +129,44 @@ const handlers = {
         return;
     }
     work();
+  },
+  async warnsOfNegatedPromise(run) {
+    if (!run.pages(page)) return;
+    await settle();
+  },
+  async warnsOfNegatedPromiseOfCurrent() {
+    if (!(await current()).pages(page)) return;
+    await settle();
+  },
+  async warnsOfNegatedPromiseOfEach(run) {
+    if (!days.each(run, work)) return;
+    await settle();
+  },
+  async warnsOfPromiseAsCondition(run) {
+    if (run.pages(page)) await settle();
+  },
+  async negatesAwaitedResult() {
+    if (!await (await current()).pages(page)) return;
+    work();
+  },
+  async testsAwaitedResult() {
+    if (await (await current()).pages(page)) work();
+  },
+  async negatesMemberOfPromise(run) {
+    if (!run.pages(page).then) return;
+    await settle();
+  },
+  async negatesOtherOperand(run) {
+    await (!run.final && run.pages(page));
+  },
+  async negatesOtherItemsAfterAlias(run) {
+    const loop = run.pages.bind(run);
+    const cart = { items: work };
+    if (await loop(page) && !cart.items()) work();
+  },
+  async awaitsPromiseLater(run) {
+    let finished;
+    if ((finished = run.pages(page))) await finished;
   },
   async endsWithMinifiedReturn(r){return work(),await r.pages(page)},
   async returnsMinifiedResult(r){if(r.tick)return work(),await r.pages(page);work()},
