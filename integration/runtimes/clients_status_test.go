@@ -87,7 +87,7 @@ func TestLoopErrorAndYieldPrecedeServerError(t *testing.T) {
 	forEachClient(t, func(j *clientJob) {
 		f, _ := j.deployApp(j.pick(pythonCatchAll, nodeCatchAll), `{"finishWithin": "1h"}`)
 
-		f.MustFail(tick(1, "fail in loop"), "OutcomeError", "do not catch its errors")
+		f.MustFail(tick(1, "fail in loop"), "OutcomeError", "no such bucket")
 		f.MustSucceed(tick(1, "wait"), singleton.Continued)
 	})
 }

@@ -28,6 +28,17 @@ func (f functionFailure) appearsIn(err error) bool {
 	return strings.Contains(err.Error(), f.Message) || strings.Contains(err.Error(), f.quoted())
 }
 
+// withCauses appends the masked causes that an error does not quote yet.
+func (f functionFailure) withCauses(err error) error {
+	for _, cause := range f.Causes {
+		_, message, _ := strings.Cut(cause, ": ")
+		if repeated := message != "" && strings.Contains(err.Error(), message); !repeated {
+			err = fmt.Errorf("%w: %w", err, errors.New(errtext.Mask(cause))) // a shortened message keeps the last error of a chain
+		}
+	}
+	return err
+}
+
 // abandonedError is the error of a loop that its client left after reporting a failure.
 type abandonedError struct {
 	error
@@ -57,12 +68,5 @@ func RunError(handler, requests error) error {
 		}
 		handler = fmt.Errorf("%w: %w", handler, errors.New(abandoned.failure.quoted()))
 	}
-
-	for _, cause := range abandoned.failure.Causes {
-		_, message, _ := strings.Cut(cause, ": ")
-		if repeated := message != "" && strings.Contains(handler.Error(), message); !repeated {
-			handler = fmt.Errorf("%w: %w", handler, errors.New(cause)) // a shortened message keeps the last error of a chain
-		}
-	}
-	return handler
+	return abandoned.failure.withCauses(handler)
 }

@@ -3,6 +3,7 @@ package runapi
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -22,7 +23,6 @@ func TestRunErrorAddsCausesOfReportedFailure(t *testing.T) {
 		{"quoted cause", errors.New("could not send: no route"), abandoned, "could not send: no route: TimeoutError"},
 		{"masked refusal", errors.New("GET /?token=***; one loop"), secret, "GET /?token=***; one loop: TimeoutError"},
 		{"other exception", errors.New("KeyError: 'a'"), abandoned, "KeyError: 'a'"},
-		{"caught exception", nil, abandoned, errLoopAbandoned.Error()},
 		{"no report", context.Canceled, errLoopAbandoned, context.Canceled.Error()},
 	} {
 		got := RunError(c.handler, c.requests)
@@ -41,6 +41,28 @@ func TestReportedFailureDoesNotAnswerTheCall(t *testing.T) {
 	})
 	if _, kept := errors.AsType[*abandonedError](err); calls != "list handle " || res.Outcome != singleton.Failed || !kept {
 		t.Errorf("calls %q, outcome %s, error %v", calls, res.Outcome, err)
+	}
+}
+
+func TestCaughtExceptionIsTheMaskedErrorOfTheRun(t *testing.T) {
+	const failure = `{STEP, "Failure": {"Message": "GET /?token=abc", "Causes": ["URLError: /?api_key=abc"]}}`
+	for name, requests := range map[string][]string{
+		"page": {`{"Start": "pages"}`, failure},
+		"list": {`{"Start": "items"}`, failure},
+		"item": {`{"Start": "items"}`, `{STEP, "Keys": ["a"], "More": false}`, failure},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newFixture(t)
+			_, err := w.run(noon, func(*singleton.Run) error {
+				w.converse(requests...)
+				return nil
+			})
+
+			const want = "GET /?token=***: URLError: /?api_key=***"
+			if got := RunError(nil, err).Error(); !strings.Contains(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
 	}
 }
 

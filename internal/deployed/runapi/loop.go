@@ -76,7 +76,7 @@ type loop struct {
 type askFunc func(loopCall) (loopRequest, error)
 
 var (
-	errLoopAbandoned = errors.New("the handler returned before its loop ended: await the loop, and do not catch its errors")
+	errLoopAbandoned = errors.New("the handler returned before its loop ended: wait for its result (in Node.js, with await)")
 	errNoNext        = invalid("Next is missing: must be the next cursor, or null after the last page")
 )
 
@@ -190,11 +190,21 @@ func (l *loop) start(run func(askFunc) error) {
 			steps++
 			call.Step = steps
 			if !yield(call) {
-				return loopRequest{}, errLoopAbandoned
+				return loopRequest{}, l.whyLeft()
 			}
 			return l.request, nil
 		})
 	})
+}
+
+// whyLeft returns the error of a call that the client never answered. It is reported only if the handler has no
+// error of its own.
+func (l *loop) whyLeft() error {
+	if l.failure == nil {
+		return errLoopAbandoned
+	}
+	caught := errors.New("the handler caught its loop's error: " + l.failure.quoted())
+	return l.failure.withCauses(caught)
 }
 
 // end stops the coroutine, and returns the loop's error. No request may be in flight.
