@@ -5,6 +5,7 @@ package statuscode
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 )
 
 // ServerError reports a response with a server error. It omits the response's body, which can hold secrets.
@@ -14,8 +15,14 @@ import (
 type ServerError struct{ Code int }
 
 func (e *ServerError) Error() string {
-	return fmt.Sprintf("the handler returned statusCode %d; the function's log may have the cause", e.Code)
+	return fmt.Sprintf("%s%d; the function's log may have the cause", messagePrefix, e.Code)
 }
+
+const messagePrefix = "the handler returned statusCode "
+
+// IsMessage reports whether a run's stored error is a [ServerError]. If the function is adopted, Lambda has then
+// received the handler's response, and does not retry.
+func IsMessage(text string) bool { return strings.HasPrefix(text, messagePrefix) }
 
 // Check returns a [ServerError] if a response is a JSON object whose statusCode is from 500 to 599. As in
 // API Gateway, the code can be a string.

@@ -183,8 +183,10 @@ func (r Report) RetriedTick(c Closure) (_ time.Time, found bool) {
 	lastUncompleted := lastMinute.After(r.Lock.Tick)
 	lastIsRecent := c.Last.After(r.retryCutoff())
 	secondUnknown := newest.Before(lastMinute)
-	lastWaited := Waited(r.Lock.Prev) && !r.Lock.Prev.Tick.Before(lastMinute) // Lambda got a success
-	if lastUncompleted && lastIsRecent && secondUnknown && !lastWaited {
+	prev := r.Lock.Prev
+	lambdaGotSuccess := prev != nil && (Waited(prev) || r.job.RespondedDespite(prev.Err))
+	lastIsSettled := lambdaGotSuccess && !prev.Tick.Before(lastMinute)
+	if lastUncompleted && lastIsRecent && secondUnknown && !lastIsSettled {
 		newest = c.end().Truncate(time.Second)
 	}
 	return newest, newest.After(r.Lock.Tick)

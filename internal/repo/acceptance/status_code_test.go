@@ -3,6 +3,7 @@ package acceptance
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,33 @@ func TestPlainFunctionWithServerErrorRunsOnceAndPages(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestServerErrorIsFinalUnlikeAnError(t *testing.T) {
+	for name, err := range map[string]error{"response": nil, "error": errors.New("disk full")} {
+		for _, runtime := range []simulation.Runtime{simulation.Layer, simulation.GoWrap} {
+			t.Run(fmt.Sprint(name, runtime), func(t *testing.T) {
+				afterFirstTick(t, &simulation.Function{Schedule: simulation.Nightly, Runtime: runtime}, func(s *simulation.Installation, f *simulation.Function) {
+					f.Response = serverError
+					f.Work = func(context.Context, *singleton.Run) error { return err }
+					s.Deploy(f)
+					s.Until(s.NextDue(f, time.Now()).Add(time.Minute))
+
+					final := err == nil
+					why := s.Shell("why export").Stdout
+					if strings.Contains(why, "Lambda will retry") == final {
+						s.Errorf("final: %t, but why says:\n%s", final, why)
+					}
+					if final && !strings.Contains(why, " run export --tick") {
+						s.Errorf("want a rerun:\n%s", why)
+					}
+					if strings.Contains(why, "pages at the observer's next check") != final {
+						s.Errorf("final: %t, but the page differs:\n%s", final, why)
+					}
+				})
+			})
+		}
 	}
 }
 
