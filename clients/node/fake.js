@@ -200,7 +200,7 @@ class FakeRun extends Run {
     if (this.#looped) throw refused("a run can have only one loop: do not call it again to retry the code after it");
     if ((start.MaxSkips ?? 0) < 0) throw refused("maxSkips must not be negative");
     if (start.Start === "items" && this.partitions > 1 && !this.final && start.Partitioned === start.Shared) {
-      throw refused("set either partitioned (the list has one partition's items) or shared (it has all items) in the loop");
+      throw refused("set exactly one of partitioned (the list has one partition's items) and shared (it has all items) in the loop");
     }
     this.#after = "";
     this.#looped = true;

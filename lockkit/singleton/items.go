@@ -91,7 +91,7 @@ type Loop[T any] struct {
 const defaultMaxSkips = 5
 
 // errUndividedList has the spelling of the clients, and fits in the lock item.
-var errUndividedList = errors.New("singleton: set either partitioned (the list has one partition's items) or shared (it has all items) in the loop")
+var errUndividedList = errors.New("singleton: set exactly one of partitioned (the list has one partition's items) and shared (it has all items) in the loop")
 
 type skipError struct{ cause error }
 

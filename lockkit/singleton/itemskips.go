@@ -41,6 +41,7 @@ func (l *itemLoop) endStreak() {
 // tooManySkips explains why an item was not skipped, and what an operator can do.
 func (l *itemLoop) tooManySkips() string {
 	text := fmt.Sprintf("it was not skipped, because the previous %d were (MaxSkips). ", max(l.at.Skips, l.maxSkips))
+	text += "First check whether the service rejects every item. "
 	if l.at.Skips < l.maxSkips {
 		text += "That count includes earlier ticks. If most new items are invalid, raise MaxSkips"
 	} else {
@@ -48,11 +49,13 @@ func (l *itemLoop) tooManySkips() string {
 			"for example, store the tick with an item before you skip it, and omit the item only in other ticks"
 	}
 
-	switch {
-	case l.run.Tick.IsZero(): // the run has no cursor, so the commands below would edit another tick's cursor
+	if l.run.Tick.IsZero() { // the run has no cursor, so the commands below would edit another tick's cursor
 		return text
-	case !l.at.Paged && l.at.Skips > 0: // a paged cursor has no earlier page's token
-		text += ". If you fix the cause instead, rerun them with: " + progressCommand(l.run, "--set-cursor", itemloop.Cursor{After: l.at.BeforeSkips}.String())
 	}
-	return text + ". To skip this item too: " + progressCommand(l.run, "--skip-item")
+
+	text += "."                        // no period follows a command, which ends with "..."
+	if !l.at.Paged && l.at.Skips > 0 { // a paged cursor has no earlier page's token
+		text += " If you fix the cause instead, rerun them with: " + progressCommand(l.run, "--set-cursor", itemloop.Cursor{After: l.at.BeforeSkips}.String())
+	}
+	return text + " To skip this item too: " + progressCommand(l.run, "--skip-item")
 }

@@ -193,7 +193,7 @@ class FakeRun(Run):
         if start.get("MaxSkips", 0) < 0:
             raise _refused("max_skips must not be negative")
         if start["Start"] == "items" and self.partitions > 1 and not self.final and start["Partitioned"] == start["Shared"]:
-            raise _refused("set either partitioned (the list has one partition's items) or shared (it has all items) in the loop")
+            raise _refused("set exactly one of partitioned (the list has one partition's items) and shared (it has all items) in the loop")
         self._after = ""
         self._looped = True
         items = self._token_items if start.get("Tokens") else self._key_items

@@ -8,16 +8,16 @@ import (
 )
 
 var (
-	// prefix matches a package's name at the start of one of an error's clauses, together with
+	// prefix matches a package's name at the start of one of an error's clauses, and
 	// the error type and code that a client adds to it.
-	prefix = regexp.MustCompile(`(^|[:;] |\n)(?:(?:RunError: )?RunRefused: )?(?:(?:lockkit|singleton): )+`)
+	prefix = regexp.MustCompile(`(^|[:;] |\n)(?:(?:(?:RunError: )?RunRefused|lockkit|singleton): )+`)
 	// request matches the AWS SDK's error. Its groups are the service, the operation and the cause.
 	request = regexp.MustCompile(`(?s)(?:; last attempt: |: )operation error ([\w ]+): (\w+), ` +
 		`(?:exceeded maximum number of attempts, \d+, )?(?:https response error StatusCode: \d+, RequestID: [^,]*, )?(?:api error )?(.+)`)
 )
 
-// Plain removes the prefixes "lockkit:" and "singleton:" from an error. If an AWS request caused the
-// error, the result starts with AWS's reason. An error without those prefixes is the handler's own,
+// Plain removes the prefixes "lockkit:", "singleton:" and "RunRefused:" from an error. If an AWS request
+// caused the error, the result starts with AWS's reason. An error without those prefixes is the handler's own,
 // so Plain does not change it.
 func Plain(text string) string {
 	if !prefix.MatchString(text) {

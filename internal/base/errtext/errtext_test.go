@@ -11,6 +11,7 @@ var plainCases = []struct{ text, want string }{
 	{"disk full", "disk full"},
 	{"RunError: RunRefused: singleton: page token is repeated", "page token is repeated"},
 	{"RunRefused: singleton: page token is repeated", "page token is repeated"},
+	{"RunError: RunRefused: invalid address", "invalid address"},
 	{"no singleton: use a pool", "no singleton: use a pool"},
 	{"upload: operation error S3: PutObject, api error AccessDenied: no", "upload: operation error S3: PutObject, api error AccessDenied: no"},
 	{`singleton: job "a": lockkit: disk full`, `job "a": disk full`},
@@ -56,7 +57,7 @@ func FuzzPlain(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got := Plain(text)
-		ours := strings.Contains(text, "lockkit: ") || strings.Contains(text, "singleton: ")
+		ours := strings.Contains(text, "lockkit: ") || strings.Contains(text, "singleton: ") || strings.Contains(text, "RunRefused: ")
 		if len(got) > len(text) || (!ours && got != text) {
 			t.Errorf("Plain(%q) = %q", text, got)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,6 +72,10 @@ func TestServiceThatRejectsSmallTicksPages(t *testing.T) {
 				}
 				if len(s.OpenIncidents()) != 1 {
 					s.Fatal("no page")
+				}
+				why := s.Shell("why export").Stdout
+				if !strings.Contains(why, "whether the service rejects every item") || strings.Contains(why, "....") {
+					s.Errorf("want the first check, and no period after a placeholder:\n%s", why)
 				}
 
 				s.Want(0, "progress export --skip-item --reason invalid --yes"+c.flags)

@@ -70,7 +70,7 @@ func TestPartitionedLoopRequiresSharedOrPartitioned(t *testing.T) {
 	spec.Partitions = 2
 	errChecked := errors.New("stop before the cases with faults, which are slow")
 
-	for shared, want := range map[bool]string{true: errChecked.Error(), false: "either partitioned"} {
+	for shared, want := range map[bool]string{true: errChecked.Error(), false: "exactly one of partitioned"} {
 		program := func(*singletontest.Process) singleton.Work {
 			return func(ctx context.Context, run *singleton.Run) error {
 				return singleton.Items(ctx, run, singleton.Loop[string]{
