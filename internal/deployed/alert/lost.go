@@ -3,6 +3,7 @@ package alert
 import (
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -79,9 +80,10 @@ func (in Incident) Reopen() Record {
 }
 
 // describeClosing returns a paragraph with the command that closes the incident of a disabled or
-// bypassed job. It returns "" for other alerts.
+// bypassed job. It returns "" for other alerts, and for a function's unlocked triggers, whose advice has that command.
 func (t Topic) describeClosing(r Record, escape func(string) string) string {
-	if subject := r.alertSubject(); subject != Disabled && subject != Bypassed {
+	subject := r.alertSubject()
+	if (subject != Disabled && subject != Bypassed) || discovery.IsUnlockedKey(r.Job.Name) {
 		return ""
 	}
 	step := health.Step{Text: "If this is intended, close the incident:", Args: []string{"progress", r.Name(), "--close", "--reason", "intended"}}

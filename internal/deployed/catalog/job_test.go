@@ -121,6 +121,7 @@ func TestStoredJobKeepsEveryField(t *testing.T) {
 			t.Fatal(want.Problem)
 		}
 		want.Found, want.Problem = nil, "invalid"
+		want.Unlocked = discovery.Unlocked{} // like Found, only a full check needs it
 		if got := catalog.FromStored(throughJSON(t, want.Stored())); !reflect.DeepEqual(got, want) {
 			t.Errorf("got  %+v\nwant %+v", got, want)
 		}

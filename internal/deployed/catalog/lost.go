@@ -25,6 +25,7 @@ func FromLost(l Lost, functions []*discovery.Function) Job {
 	j, _ := FromEntry(l.Entry) // an invalid schedule only hides the due times
 	j.Function = discovery.FunctionName(l.Entry.Label)
 	j.Language = languageOf(j.Function, functions)
+	j.Unlocked = discovery.FindUnlocked(functions)[j.Function]
 	j.Lost = l.Reason
 	j.Bypassed = l.Bypassed
 	j.Disabled = true

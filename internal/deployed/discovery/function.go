@@ -60,7 +60,7 @@ type Function struct {
 	badSpec         string   // why SOLOTICK_SPEC is invalid
 	badVariables    []string // the names of the other invalid variables
 	after           dependency
-	unlocked        []unlockedTrigger
+	unadopted       []unadoptedTrigger
 	encrypted       []string // the names of the schedules that cannot be decrypted
 	environmentSize int      // see [trigger.EnvironmentSize]
 }
@@ -75,7 +75,7 @@ type Trigger struct {
 	Ends               time.Time     // the schedule's end date, or zero
 
 	target    string // function ARN, with any qualifier
-	encrypted bool   // the schedule cannot be decrypted, so only ARN and target are set
+	encrypted bool   // the schedule cannot be decrypted, so only ARN, Disabled and target are set
 }
 
 // Target returns the name to pass to Lambda's Invoke: NAME or NAME:QUALIFIER.

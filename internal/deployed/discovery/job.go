@@ -35,9 +35,8 @@ type AdoptedJob struct {
 	// lock.
 	Trigger   Trigger
 	Guarantee trigger.Guarantee
-	// Unlocked gives the cause and the remedy if the function has an enabled trigger, but no trigger takes a lock.
-	// It quotes no variable or input, so it is safe for logs.
-	Unlocked string
+	// Unlocked is the same for all jobs of a function.
+	Unlocked Unlocked
 
 	byTrigger []string // the job's name after each trigger that shares its lock
 	badName   bool     // see [Function.checkedLock]
@@ -48,9 +47,7 @@ type AdoptedJob struct {
 // trigger.
 func Jobs(functions []*Function) []AdoptedJob {
 	set := jobSet{index: map[string]int{}, count: map[string]int{}, locks: map[string][]string{}}
-	versions := map[string][]*Function{} // by function name
 	for _, f := range functions {
-		versions[f.Name] = append(versions[f.Name], f)
 		for _, t := range f.Triggers {
 			event, _ := f.Config.Predict(t.Source)
 			takesLock := event.Guarantee != trigger.Unlocked
@@ -64,10 +61,13 @@ func Jobs(functions []*Function) []AdoptedJob {
 	for _, f := range functions {
 		hasNoJob := set.count[f.Name] == 0 // the count includes the function's aliases and versions
 		if f.Adopted && hasNoJob {
-			j := newJob(f, Trigger{}, trigger.Event{})
-			j.Unlocked = explainUnlocked(versions[f.Name])
-			set.add(j)
+			set.add(newJob(f, Trigger{}, trigger.Event{}))
 		}
+	}
+
+	unlocked := FindUnlocked(functions)
+	for i, j := range set.jobs {
+		set.jobs[i].Unlocked = unlocked[j.Function.Name]
 	}
 
 	set.shortenNames()

@@ -3,30 +3,20 @@ package discovery
 import (
 	"cmp"
 	"slices"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/scheduler/types"
-
-	"github.com/solotick/solotick/internal/deployed/trigger"
 )
 
-// unlockedTrigger is an enabled trigger of an alias or version that lacks solotick.
-type unlockedTrigger struct{ name, target string }
+// unadoptedTrigger is an enabled trigger of a version that lacks solotick. A search does not return that version, so
+// an adopted version of the same function holds the trigger.
+type unadoptedTrigger struct {
+	name, target string
+	harmless     bool // it is outside its dates, or the version locks without the installation
+}
 
-// noteUnlocked adds the enabled triggers of an alias or version without solotick to t.function.unlocked. They are
-// stored on the unqualified function, because a search does not return such an alias.
-func (t *targeted) noteUnlocked(alias *Function) {
-	add := func(source trigger.Source) {
-		t.function.unlocked = append(t.function.unlocked, unlockedTrigger{name: source.Name(), target: alias.Target()})
-	}
-	for _, rule := range t.rules[alias.Qualifier] {
-		if !rule.Disabled {
-			add(rule.Source)
-		}
-	}
-	for _, s := range t.schedules[alias.Qualifier] {
-		if s.State != types.ScheduleStateDisabled {
-			add(trigger.Source{ARN: aws.ToString(s.Arn)})
+// noteUnadopted records the enabled triggers of another version of the function, which lacks solotick.
+func (f *Function) noteUnadopted(version *Function, triggers []Trigger) {
+	for _, t := range triggers {
+		if !t.Disabled || t.OutsideDates {
+			f.unadopted = append(f.unadopted, unadoptedTrigger{name: t.Name(), target: version.Target(), harmless: t.OutsideDates || version.Managed})
 		}
 	}
 }
@@ -43,9 +33,8 @@ func Loss(functions []*Function, name, triggerName string) (reason string, bypas
 		if f.Name != FunctionName(name) || !f.Adopted {
 			continue
 		}
-		// f.unlocked holds the enabled triggers of the function's aliases and versions that lack solotick.
-		if i := slices.IndexFunc(f.unlocked, func(t unlockedTrigger) bool { return matches(t.name) }); i >= 0 {
-			t := f.unlocked[i]
+		if i := slices.IndexFunc(f.unadopted, func(t unadoptedTrigger) bool { return matches(t.name) }); i >= 0 {
+			t := f.unadopted[i]
 			return t.name + " invokes " + t.target + ", which lacks solotick, so runs can overlap and ignore a pause", true
 		}
 		// The trigger has not been deleted if it only cannot be decrypted, or if it takes another lock.

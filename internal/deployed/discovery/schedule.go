@@ -162,7 +162,8 @@ func (f *finder) readSchedule(ctx context.Context, s types.ScheduleSummary) (_ T
 		return Trigger{}, false, nil
 	}
 	if isKeyError(err) { // one inaccessible KMS key must not fail discovery for the whole account
-		return Trigger{Source: trigger.Source{ARN: aws.ToString(s.Arn)}, target: targetOf(s), encrypted: true}, true, nil
+		disabled := s.State == types.ScheduleStateDisabled
+		return Trigger{Source: trigger.Source{ARN: aws.ToString(s.Arn)}, Disabled: disabled, target: targetOf(s), encrypted: true}, true, nil
 	}
 	if err != nil {
 		return Trigger{}, false, &RequestError{Action: "scheduler:GetSchedule", Err: err}

@@ -129,30 +129,54 @@ func (f *finder) readList(ctx context.Context, list string, targets map[string]*
 
 // readTargeted sets the Triggers of one function and of each of its aliases and versions, if the search selects
 // them. A schedule that cannot be decrypted becomes a warning instead of a trigger, and unread schedules make their
-// target partial. For an alias or version without solotick, it records the triggers that run without the lock.
+// target partial. If any version is adopted, it also records the triggers of the versions that are not.
 func (f *finder) readTargeted(ctx context.Context, t *targeted) {
+	var versions []*Function // that have a trigger
 	for _, qualifier := range t.qualifiers() {
-		fn := t.function // $LATEST
-		if qualifier != "" {
-			fn = f.readQualified(ctx, t.function, qualifier)
+		if qualifier == "" {
+			versions = append(versions, t.function)
+		} else if fn := f.readQualified(ctx, t.function, qualifier); fn != nil {
+			versions = append(versions, fn)
 		}
-		isAliasOrVersion := fn != nil && fn != t.function // fn is nil if it is missing or unreadable
-		if isAliasOrVersion && !fn.Adopted {
-			t.noteUnlocked(fn)
-		}
-		if fn == nil || !f.selects(fn) {
+	}
+
+	adopted := firstAdopted(append([]*Function{t.function}, versions...))
+	for _, fn := range versions {
+		if !f.selects(fn) && adopted == nil {
 			continue
 		}
-		schedules, complete := f.readSchedules(ctx, "schedules of "+fn.Target(), t.schedules[qualifier])
+
+		schedules, complete := f.readSchedules(ctx, "schedules of "+fn.Target(), t.schedules[fn.Qualifier])
 		fn.Partial = fn.Partial || !complete
 		slices.SortFunc(schedules, func(a, b Trigger) int { return cmp.Compare(a.ARN, b.ARN) })
-		for _, trigger := range slices.Concat(t.rules[qualifier], schedules) {
-			if trigger.encrypted {
-				fn.encrypted = append(fn.encrypted, trigger.Name())
-				fn.warn("schedule", "cannot read "+trigger.Name()+", so commands and alerts ignore it: allow kms:Decrypt on its key")
-			} else {
-				fn.Triggers = append(fn.Triggers, trigger)
-			}
+		triggers := slices.Concat(t.rules[fn.Qualifier], schedules)
+
+		if adopted != nil && !fn.Adopted {
+			adopted.noteUnadopted(fn, triggers)
+		}
+		if f.selects(fn) {
+			fn.setTriggers(triggers)
+		}
+	}
+}
+
+// firstAdopted returns the first adopted version, or nil.
+func firstAdopted(versions []*Function) *Function {
+	for _, fn := range versions {
+		if fn.Adopted {
+			return fn
+		}
+	}
+	return nil
+}
+
+func (f *Function) setTriggers(triggers []Trigger) {
+	for _, t := range triggers {
+		if t.encrypted {
+			f.encrypted = append(f.encrypted, t.Name())
+			f.warn("schedule", "cannot read "+t.Name()+", so commands and alerts ignore it: allow kms:Decrypt on its key")
+		} else {
+			f.Triggers = append(f.Triggers, t)
 		}
 	}
 }

@@ -33,6 +33,6 @@ func TestStoredFormatOfLedger(t *testing.T) {
 func TestStoredFormatOfClosures(t *testing.T) {
 	stored.JSON[Closures](t, `[{
 		"first": "2030-01-01T01:00:00Z", "last": "2030-01-01T02:00:00Z", "since": "2030-01-01T00:00:00Z",
-		"trigger": true, "at": "2030-01-01T03:00:00Z", "by": "ana", "reason": "done manually"
+		"trigger": true, "accepts": ["rule/warm"], "at": "2030-01-01T03:00:00Z", "by": "ana", "reason": "done manually"
 	}]`)
 }

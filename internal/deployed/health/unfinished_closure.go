@@ -19,7 +19,9 @@ type Closure struct {
 	// such an entry.
 	Since time.Time `json:"since,omitzero"`
 	// Trigger is set instead of the ticks to close the incident of a trigger that is off, deleted or bypassed.
-	Trigger bool      `json:"trigger,omitempty"`
+	Trigger bool `json:"trigger,omitempty"`
+	// Accepts names the triggers that may run without the lock. Such a closure is stored under [discovery.Unlocked.Key].
+	Accepts []string  `json:"accepts,omitempty"`
 	At      time.Time `json:"at"` // later evidence is not hidden
 	By      string    `json:"by,omitempty"`
 	Reason  string    `json:"reason,omitempty"`

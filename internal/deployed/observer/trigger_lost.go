@@ -74,7 +74,7 @@ func (c *check) withoutTrigger() (candidates []lostJob) {
 		listed[j.Spec.Name] = j
 		listedFunctions[discovery.FunctionName(j.Name())] = true
 	}
-	for _, lock := range slices.Sorted(maps.Keys(c.known)) {
+	for _, lock := range slices.Sorted(maps.Keys(c.knownJobs())) {
 		record := c.known[lock]
 		j, stillListed := listed[lock]
 		inStack := record.Job.Label == "" // only a discovered job has a label

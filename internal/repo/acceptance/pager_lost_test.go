@@ -233,6 +233,7 @@ func TestRemovedJobDoesNotPage(t *testing.T) {
 		}},
 		{name: "pause, then delete next to an unlocked trigger", function: simulation.Function{Scheduler: true, Input: inputWithTick}, run: func(p *pager) {
 			p.Account.Edit(func() { p.Account.Schedule("warmer", simulation.Nightly, "export", `{"warm":true}`) })
+			p.Want(exitOK, "progress export --close --reason intended")
 			p.expect(15)
 			p.Want(exitOK, "pause export --reason retired")
 			p.DeleteTrigger("export")

@@ -58,6 +58,10 @@ func HealthOf(level health.Level, r health.Report) Health {
 		h.Kind = "warning"
 		h.Symbol = "!"
 		h.Why = r.Headline()
+	case level == health.Bypassed:
+		h.Kind = "warning"
+		h.Symbol = "!"
+		h.Why = r.Unlocked()
 	case level.Unhealthy():
 		h.Kind = "warning"
 		h.Symbol = "!"
