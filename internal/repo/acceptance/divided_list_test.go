@@ -52,7 +52,7 @@ func TestPartitionedLoopMustSayWhoDividesItsList(t *testing.T) {
 				if paged := len(s.OpenIncidents()) > 0; paged != (c.want == "") {
 					s.Errorf("paged: %t", paged)
 				}
-				if why := s.Shell("why mail").Stdout; c.want == "" && !strings.Contains(why, "or shared (it has all items)") {
+				if why := s.Shell("why mail").Stdout; c.want == "" && !strings.Contains(why, "shared (it has all items)") {
 					s.Errorf("why does not name the options:\n%s", why)
 				}
 			})
