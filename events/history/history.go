@@ -144,19 +144,27 @@ func outcomeOf(d events.Detail) (outcome string, ended bool) {
 // sortKey returns an event's sort key. A run's start and end share a key, as do the two
 // control events of a manual run.
 func sortKey(e events.Envelope) string {
-	h := e.Detail.About()
-	at, id := h.At, e.ID
+	id := e.ID
 	switch d := e.Detail.(type) {
-	case events.RunStarted:
-		at, id = cmp.Or(h.Tick, d.Began), h.RunID
-	case events.RunEnded:
-		at, id = cmp.Or(h.Tick, d.Began), h.RunID
+	case events.RunStarted, events.RunEnded:
+		id = d.About().RunID
 	case events.ControlChanged:
 		if d.Control == events.ControlRun {
 			id = cmp.Or(d.ControlID, id)
 		}
 	}
-	return sortable(at) + "#" + id
+	return sortable(sortTime(e.Detail)) + "#" + id
+}
+
+// sortTime returns the time by which the history orders and selects an event.
+func sortTime(d events.Detail) time.Time {
+	switch run := d.(type) {
+	case events.RunStarted:
+		return cmp.Or(run.Tick, run.Began)
+	case events.RunEnded:
+		return cmp.Or(run.Tick, run.Began)
+	}
+	return d.About().At
 }
 
 // Entry is one item of the history.
@@ -183,6 +191,12 @@ type Query struct {
 	From, To    time.Time // inclusive; zero means unbounded
 	Limit       int       // maximum entries; zero means no limit
 	OldestFirst bool      // the default is newest first
+}
+
+// Spans reports whether an entry is in the query's range.
+func (q Query) Spans(e Entry) bool {
+	at := sortable(sortTime(e.Detail))
+	return at >= sortable(q.From) && (q.To.IsZero() || at <= sortable(q.To))
 }
 
 // List returns a job's history, newest first by default. It skips unknown event types. An
