@@ -19,7 +19,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-const consumedAdvice = "use input that a run does not consume"
+const (
+	consumedAdvice = "use input that a run does not consume"
+	recovered      = "recovered" // the verdict of a trial that killed the job and passed
+)
 
 var (
 	errBaselineFailed = errors.New("the tick does not complete even without a crash")
@@ -78,7 +81,7 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 	}
 
 	ok = true
-	var untested error
+	tested := 0
 	for _, point := range points {
 		got, err := o.crashAfter(ctx, point, input)
 		if err != nil {
@@ -95,8 +98,8 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 
 		fmt.Fprintf(o.Response, "killed after %s: %s\n", point.name, verdict)
 		ok = ok && passed
-		if !got.killed && !hasWrites {
-			untested = errInputConsumed
+		if verdict == recovered {
+			tested++
 		}
 	}
 
@@ -109,7 +112,11 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 	if !ok {
 		return false, nil
 	}
-	return untested == nil, untested
+	// Without writes, the few checkpoint trials are the whole test.
+	if tested == 0 || (!hasWrites && tested < len(points)) {
+		return false, errInputConsumed
+	}
+	return true, nil
 }
 
 // baseline is the first of two trials without a crash, and what the second shows about the job.
@@ -178,7 +185,7 @@ func (o Options) verdict(want baseline, got trial, point crashPoint) (text strin
 	case diff != "":
 		return "wrong data after recovery: " + show.Clean(diff), false
 	}
-	return "recovered", true
+	return recovered, true
 }
 
 // confirmFailure repeats a failed trial without its crash. If the result still differs from the baseline, the crash

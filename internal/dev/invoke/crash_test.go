@@ -132,6 +132,22 @@ func TestCrashesPassesJobWhoseQueueEndsBeforeCheckpointTrial(t *testing.T) {
 	golden.Text(t, response.String())
 }
 
+// The queue lasts only for the runs without a crash. Each run stores the same data, so no trial fails.
+func TestCrashesFailsIfNoTrialTestedJob(t *testing.T) {
+	slow.SkipIfShort(t)
+	t.Parallel()
+	o, response := ordersOptions(t, "delete messages", 0)
+	for _, name := range []string{"a", "b"} {
+		if err := os.WriteFile(filepath.Join(o.Functions[0].Env["INPUT"], name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if ok, err := Crashes(t.Context(), o, noQuestion); ok || !errors.Is(err, errInputConsumed) {
+		t.Errorf("got %v, %v, want errInputConsumed\n%s", ok, err, response)
+	}
+}
+
 // A trial that finds its queue empty reaches no crash point, and may leave other data than the baseline.
 func TestVerdictOnUnreachedCrashPoint(t *testing.T) {
 	o, _, _ := jobOptions(t, "succeed")

@@ -60,6 +60,8 @@ func (j ordersJob) work(ctx context.Context, run *solotick.Run) error {
 		return drain(ctx, run)
 	case j.has("one message"):
 		return takeMessage(ctx, run)
+	case j.has("delete messages"):
+		return deleteMessage(ctx, run)
 	case j.has("many writes"):
 		return writeManyTimes(ctx, run)
 	case j.has("mail"):
@@ -217,6 +219,21 @@ func takeMessage(ctx context.Context, run *solotick.Run) error {
 		}
 		return []types.TransactWriteItem{add("handled", 1)}, 0, os.Remove(messages[0])
 	})
+}
+
+// deleteMessage takes a message, if there is one, and deletes a row that does not exist.
+func deleteMessage(ctx context.Context, run *solotick.Run) error {
+	messages, err := filepath.Glob(filepath.Join(os.Getenv("INPUT"), "*"))
+	if err != nil || len(messages) == 0 {
+		return err
+	}
+
+	row := add("absent", 1).Update
+	err = run.Write(ctx, types.TransactWriteItem{Delete: &types.Delete{TableName: row.TableName, Key: row.Key}})
+	if err != nil {
+		return err
+	}
+	return os.Remove(messages[0])
 }
 
 func writeManyTimes(ctx context.Context, run *solotick.Run) error {
