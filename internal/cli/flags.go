@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/solotick/solotick/internal/base/duration"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 // timeFlag defines a time flag. It rejects an empty value, so an unset shell variable cannot
@@ -62,7 +64,7 @@ func explainFlagError(cmd *cobra.Command, err error) error {
 }
 
 // checkExclusiveFlags enforces MarkFlagsMutuallyExclusive with a clearer message than cobra's.
-func checkExclusiveFlags(cmd *cobra.Command, _ []string) (err error) {
+func checkExclusiveFlags(cmd *cobra.Command) (err error) {
 	flags := cmd.Flags()
 	flags.Visit(func(f *pflag.Flag) {
 		for _, group := range f.Annotations["cobra_annotation_mutually_exclusive"] {
@@ -74,4 +76,23 @@ func checkExclusiveFlags(cmd *cobra.Command, _ []string) (err error) {
 		}
 	})
 	return err
+}
+
+// checkFlags applies the rules that all commands share.
+func checkFlags(cmd *cobra.Command, _ []string) error {
+	if err := checkExclusiveFlags(cmd); err != nil {
+		return err
+	}
+	if reason := cmd.Flags().Lookup("reason"); reason != nil && reason.Changed {
+		return checkReason(reason.Value.String())
+	}
+	return nil
+}
+
+// checkReason rejects a placeholder, so that a pasted command changes nothing until an operator has completed it.
+func checkReason(reason string) error {
+	if !strings.ContainsFunc(reason, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
+		return fmt.Errorf("invalid --reason %s: must contain a letter or digit; replace it with your reason", show.Quote(reason))
+	}
+	return nil
 }

@@ -90,7 +90,7 @@ func (m *mailing) runPrinted(flag string) {
 	m.Helper()
 	for line := range strings.Lines(m.out) {
 		if args, is := strings.CutPrefix(line, "  solotick "); is && strings.Contains(args, flag) {
-			m.want(exitOK, strings.ReplaceAll(args, "'", "")+" --yes")
+			m.want(exitOK, strings.NewReplacer("'", "", "--reason ...", "--reason checked").Replace(args)+" --yes")
 			return
 		}
 	}

@@ -36,6 +36,9 @@ func (w *world) printedCommands() (all [][]string) {
 // follow runs a printed command, and confirms it.
 func (w *world) follow(args []string) {
 	w.Helper()
+	if i := slices.Index(args, "..."); i >= 0 {
+		args[i] = "checked" // the reason
+	}
 	w.stdin = "y\n"
 	if code := w.solotick(args...); code != exitOK {
 		w.Fatalf("%q: exit code %d: %s%s", args, code, w.out, w.err)

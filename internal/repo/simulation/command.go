@@ -92,8 +92,10 @@ func (s *Installation) Shell(line string) Output {
 	return s.Solotick(s.arguments(line)...)
 }
 
+// arguments returns what an operator types for a printed command, which includes a reason for its placeholder.
 func (s *Installation) arguments(line string) []string {
 	s.Helper()
+	line = strings.Replace(line, "--reason ...", "--reason checked", 1)
 	return s.Words(strings.TrimPrefix(line, "solotick "))
 }
 
