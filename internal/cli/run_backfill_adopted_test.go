@@ -110,8 +110,9 @@ func testBackfillOfAdoptedFunctionAsksFirst(t *testing.T) {
 	w.want(exitFailed, days, caveat, "canceled")
 	w.stdin = ""
 	w.want(exitCannotRun, days+" --force", caveat, "--yes")
+	w.want(exitCannotRun, days, caveat, "--yes")
 	w.wantCalls(0)
-	w.want(exitOK, days, caveat) // a script needs no --yes
+	w.want(exitOK, days+" --yes", caveat)
 	w.wantCalls(2)
 	w.stdin = "y\n"
 	w.want(exitOK, days+" --force", caveat, "repeats")
