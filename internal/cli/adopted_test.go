@@ -105,7 +105,7 @@ func testAdoptedFunctionByName(t *testing.T) {
 	w.want(exitOK, "why report --json --at "+due, `"reason": "completed"`)
 	w.want(exitFailed, "why report --at 2025-03-01T02:00:00Z", "report tick 2025-03-01 02:00 UTC", "may have expired")
 	w.want(exitFailed, "run report --json --tick "+due, `"outcome":"duplicate"`)
-	w.want(exitOK, "check report", "held       lock-role   report", "held       least-role  report", "held       function    report")
+	w.want(exitFailed, "check report", "a job that is overdue", " 1 broken", "held       lock-role   report", "held       least-role  report", "held       function    report")
 	w.wantCalls(1)
 	w.want(exitOK, "run report --force --yes --json --tick "+due, `"outcome":"completed"`, `"response":{"outcome":"mine"}`, `"token":`)
 	w.want(exitOK, "run report", "report tick ")

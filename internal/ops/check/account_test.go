@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -72,6 +73,8 @@ type account struct {
 	logs      map[string][]logtypes.FilteredLogEvent // by group
 	runs      int
 	schedules map[string]*scheduler.GetScheduleOutput
+
+	simulatorPage int // 0 means no limit
 }
 
 func newAccount(t *testing.T) *account {
@@ -262,7 +265,16 @@ func (a *account) SimulatePrincipalPolicy(_ context.Context, in *iam.SimulatePri
 		return nil, apiError("NoSuchEntity")
 	}
 	out := &iam.SimulatePrincipalPolicyOutput{}
-	for _, action := range in.ActionNames {
+	for i, action := range in.ActionNames {
+		// IAM can truncate any response. This fake returns a.simulatorPage results at a time.
+		if start, _ := strconv.Atoi(aws.ToString(in.Marker)); i < start {
+			continue
+		} else if a.simulatorPage > 0 && i == start+a.simulatorPage {
+			out.IsTruncated = true
+			out.Marker = aws.String(strconv.Itoa(i))
+			break
+		}
+
 		r := iamRequest{Action: action, Resource: in.ResourceArns[0], Context: map[string][]string{}}
 		for _, e := range in.ContextEntries {
 			r.Context[*e.ContextKeyName] = e.ContextKeyValues

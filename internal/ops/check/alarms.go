@@ -14,21 +14,25 @@ import (
 // alarmGrace is how long an alarm may lack data after any configured warm-up period.
 const alarmGrace = time.Hour
 
-// checkAlarms verifies the alarms on the stack's metrics, and looks for silent topics.
+// checkAlarms verifies the alarms on the stack's metrics, and that they and the alerts reach a subscriber.
 func checkAlarms(ctx context.Context, s *Stack) Finding {
 	all, err := s.alarms(ctx)
 	if err != nil {
 		return requestFailed(err, "cloudwatch:DescribeAlarms")
 	}
-	if len(all) == 0 {
-		return notTried("the stack has no alarms: add cdk.NewMonitoring")
+	switch {
+	case len(all) == 0 && s.AllowSilentAlarms:
+		return notTried("the stack has no alarms")
+	case len(all) == 0:
+		return broken("alarms that watch the observer", "none: restore them, add cdk.NewMonitoring, or pass --allow-silent-alarms")
+	case s.AllowSilentAlarms:
+		return s.evaluateAlarms(all)
 	}
 
+	notes := s.inspectTopics(ctx, all)
 	f := s.evaluateAlarms(all)
-	if !s.AllowSilentAlarms {
-		for _, note := range s.inspectTopics(ctx, all) {
-			f = f.withNote(note)
-		}
+	for _, note := range notes {
+		f = f.withNote(note)
 	}
 	return f
 }
@@ -59,6 +63,9 @@ func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm) Finding {
 	}
 	if len(off) > 0 {
 		d.add("every alarm to have an action", "no enabled action for "+strings.Join(off, " and "))
+	}
+	if len(s.silentTopics) > 0 {
+		d.add("every alert and alarm to reach a subscriber", s.describeSilentTopics())
 	}
 
 	verified := "has an action"

@@ -51,7 +51,7 @@ func All() []Check {
 		{Name: "function", Promise: "the function matches the stack, starts, and skips a completed tick", Job: checkFunction},
 		{Name: "fires", Promise: "the schedule's role can invoke the function", Job: checkFires, Applies: hasTrigger},
 		{Name: "thaw", Promise: "the function works after Lambda freezes and thaws it", Job: checkThaw},
-		{Name: "alarms", Promise: "the alarms are evaluated and have actions", Stack: checkAlarms},
+		{Name: "alarms", Promise: "the alarms are evaluated, and alerts and alarms reach a subscriber", Stack: checkAlarms},
 	}
 }
 

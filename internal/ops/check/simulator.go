@@ -6,8 +6,21 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/service/iam"
+	iamtypes "github.com/aws/aws-sdk-go-v2/service/iam/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
+
+// evaluate returns all results of a simulation. IAM can truncate a response of any size.
+func (s *Stack) evaluate(ctx context.Context, in *iam.SimulatePrincipalPolicyInput) (all []iamtypes.EvaluationResult, _ error) {
+	for pages := iam.NewSimulatePrincipalPolicyPaginator(s.AWS.IAM, in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, page.EvaluationResults...)
+	}
+	return all, nil
+}
 
 // queuedSimulator sends one request at a time to IAM's policy simulator. AWS publishes no rate to
 // pace the requests by, and concurrent requests use up their attempts by throttling each other.

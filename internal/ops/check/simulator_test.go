@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -33,6 +34,16 @@ func TestTimeoutsOfUnreachableSimulatorDoNotAddUp(t *testing.T) {
 		const oneRequest = time.Duration(retry.DefaultMaxAttempts) * (dialTimeout + retry.DefaultMaxBackoff)
 		if took := time.Since(began); took > 2*oneRequest {
 			t.Errorf("30 requests took %s, want at most %s", took, 2*oneRequest)
+		}
+	})
+}
+
+func TestSimulationReadsTruncatedResults(t *testing.T) {
+	inAccount(t, "one result in each response", func(a *account) {
+		want := a.runChecks(a.readStack(a.services()), "lock-role", "least-role")
+		a.simulatorPage = 1
+		if got := a.runChecks(a.readStack(a.services()), "lock-role", "least-role"); !slices.Equal(got, want) {
+			a.Errorf("got %+v, want %+v", got, want)
 		}
 	})
 }

@@ -35,10 +35,8 @@ import (
 // Services holds the AWS operations that the checks use. The SDK clients implement them.
 type Services struct {
 	DynamoDB *dynamodb.Client
-	IAM      interface {
-		SimulatePrincipalPolicy(context.Context, *iam.SimulatePrincipalPolicyInput, ...func(*iam.Options)) (*iam.SimulatePrincipalPolicyOutput, error)
-	}
-	Lambda interface {
+	IAM      iam.SimulatePrincipalPolicyAPIClient
+	Lambda   interface {
 		GetFunctionConfiguration(context.Context, *lambda.GetFunctionConfigurationInput, ...func(*lambda.Options)) (*lambda.GetFunctionConfigurationOutput, error)
 		GetFunctionEventInvokeConfig(context.Context, *lambda.GetFunctionEventInvokeConfigInput, ...func(*lambda.Options)) (*lambda.GetFunctionEventInvokeConfigOutput, error)
 		GetFunctionRecursionConfig(context.Context, *lambda.GetFunctionRecursionConfigInput, ...func(*lambda.Options)) (*lambda.GetFunctionRecursionConfigOutput, error)
@@ -95,7 +93,7 @@ type Stack struct {
 	Manifest manifest.Manifest
 	AWS      Services
 	Jobs     []*InspectedJob
-	// AllowSilentAlarms lets an alarm without an action pass, and skips the topics. Disabled actions still fail.
+	// AllowSilentAlarms accepts alerts and alarms that reach nobody. Disabled actions still fail.
 	AllowSilentAlarms bool
 	// Command formats a solotick command for a finding. The default selects only the stack.
 	Command func(args ...string) string

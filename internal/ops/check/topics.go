@@ -11,20 +11,17 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	metrictypes "github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/solotick/solotick/internal/base/awserr"
-	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
-
-// A silent topic is an SNS topic whose alerts reach nobody. It causes a warning instead of a
-// failure, because a team can page through EventBridge.
 
 // topicTimeout limits the requests about topics, because the caller's VPC may have no route to SNS.
 const topicTimeout = 30 * time.Second
 
-// topicFault is the reason that a topic is silent.
+// topicFault is the reason that a topic is silent: its messages reach nobody.
 type topicFault int
 
 const (
@@ -35,10 +32,16 @@ const (
 	managedKey
 )
 
-// TopicWarnings returns a warning for each silent topic that [Stack.Run] found. The awsCommand
-// function formats an AWS CLI command. Unlike a finding, a warning contains the account ID, which
-// its command needs.
-func (s *Stack) TopicWarnings(awsCommand func(words ...string) string) (warnings []string) {
+// describeSilentTopics names the silent topics for a finding.
+func (s *Stack) describeSilentTopics() string {
+	topics := slices.Sorted(maps.Keys(s.silentTopics))
+	return "nobody on " + strings.Join(topics, " or ") + "; if you page through EventBridge, pass --allow-silent-alarms"
+}
+
+// TopicRemedies returns the cause and the remedy for each silent topic that [Stack.Run] found. The
+// awsCommand function formats an AWS CLI command. Unlike a finding, a remedy contains the account
+// ID, which its command needs.
+func (s *Stack) TopicRemedies(awsCommand func(words ...string) string) (remedies []string) {
 	for _, topic := range slices.Sorted(maps.Keys(s.silentTopics)) {
 		var cause string
 		switch s.silentTopics[topic] {
@@ -52,18 +55,21 @@ func (s *Stack) TopicWarnings(awsCommand func(words ...string) string) (warnings
 			cause = "it has no subscriber. Run this command with your email address, and confirm the email: " +
 				awsCommand("sns", "subscribe", "--topic-arn", topic, "--protocol", "email", "--notification-endpoint", "ADDRESS")
 		}
-		warnings = append(warnings, "the alarms' topic "+topic+" reaches nobody, because "+cause)
+		remedies = append(remedies, "the topic "+topic+" reaches nobody, because "+cause)
 	}
-	return warnings
+	return remedies
 }
 
 // inspectTopics sets s.silentTopics, and returns notes for the finding. It omits a silent topic
-// if each of the topic's alarms has another action that may work.
+// if each of the topic's senders has another destination that may work.
 func (s *Stack) inspectTopics(ctx context.Context, alarms []metrictypes.MetricAlarm) (notes []string) {
 	ctx, cancel := context.WithTimeout(ctx, topicTimeout)
 	defer cancel()
 
-	senders := s.destinations(ctx, alarms)
+	senders, err := s.destinations(ctx, alarms)
+	if err != nil {
+		notes = append(notes, "the observer's topic was not checked, which needs lambda:GetFunctionConfiguration on the observer ("+causeOf(err)+")")
+	}
 	distinct := slices.Concat(senders...)
 	slices.Sort(distinct)
 
@@ -94,26 +100,32 @@ func (s *Stack) inspectTopics(ctx context.Context, alarms []metrictypes.MetricAl
 			s.silentTopics[topic] = faults[topic]
 		}
 	}
-
-	if len(s.silentTopics) > 0 {
-		notes = append(notes, "warning: a topic reaches nobody")
-	}
 	return notes
 }
 
-// destinations returns the ARNs that each sender notifies. The installation's observer is a separate
-// sender: after `install --topic`, it notifies only one of the alarms' two topics.
-func (s *Stack) destinations(ctx context.Context, alarms []metrictypes.MetricAlarm) (bySender [][]string) {
+// destinations returns the ARNs that each sender notifies. The observer is a separate sender, because
+// it sends the jobs' alerts to only one of the alarms' topics. After an error, the result omits the observer.
+func (s *Stack) destinations(ctx context.Context, alarms []metrictypes.MetricAlarm) (bySender [][]string, _ error) {
 	for _, a := range alarms {
 		bySender = append(bySender, a.AlarmActions)
 	}
 
+	observer := s.Manifest.Alerts
 	if s.installation {
-		if variables, err := discovery.ObserverVariables(ctx, s.AWS.config); err == nil {
-			bySender = append(bySender, []string{variables[installation.TopicVariable]})
-		}
+		observer = installation.Observer
 	}
-	return bySender
+	if observer == "" {
+		return bySender, nil
+	}
+
+	out, err := s.AWS.Lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &observer})
+	if err != nil {
+		return bySender, err
+	}
+	if out.Environment != nil {
+		bySender = append(bySender, []string{out.Environment.Variables[installation.TopicVariable]})
+	}
+	return bySender, nil
 }
 
 // readTopic returns why a topic is silent. It lists the subscriptions, because the counts in the

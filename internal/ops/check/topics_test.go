@@ -9,11 +9,12 @@ import (
 	"testing/synctest"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	lambdatypes "github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sns/types"
 
 	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/shell"
 )
 
@@ -59,23 +60,23 @@ func (a *account) ListSubscriptionsByTopic(_ context.Context, in *sns.ListSubscr
 	return out, a.allowed("ListSubscriptionsByTopic")
 }
 
-// wantSilent runs the alarms check, which must pass and find exactly the given silent topics.
+// wantSilent runs the alarms check, which must find exactly the given silent topics, and fail if there is one.
 func (a *account) wantSilent(s *Stack, want map[string]topicFault) Finding {
 	a.Helper()
 	f := a.runChecks(s, "alarms")[0]
-	if f.Result != Held || f.Transient {
-		a.Errorf("got %+v, want held", f)
+	if result := map[bool]string{false: Held, true: Broken}[len(want) > 0]; f.Result != result || f.Transient {
+		a.Errorf("got %+v, want %s", f, result)
 	}
 	if !maps.Equal(s.silentTopics, want) {
 		a.Errorf("got the silent topics %v, want %v", s.silentTopics, want)
 	}
-	if strings.Contains(f.Seen, "warning") != (len(want) > 0) {
-		a.Errorf("got %q for %d silent topics", f.Seen, len(want))
+	if strings.Contains(f.Got, "--allow-silent-alarms") != (len(want) > 0) {
+		a.Errorf("got %q for %d silent topics", f.Got, len(want))
 	}
 	return f
 }
 
-func TestSilentTopicWarns(t *testing.T) {
+func TestSilentTopicFails(t *testing.T) {
 	for name, test := range map[string]struct {
 		topic fakeTopic
 		want  topicFault
@@ -98,7 +99,7 @@ func TestSilentTopicWarns(t *testing.T) {
 			s := a.readStack(a.services())
 			a.wantSilent(s, want)
 
-			warnings := s.TopicWarnings(shell.Line)
+			warnings := s.TopicRemedies(shell.Line)
 			if len(warnings) != len(want) {
 				a.Errorf("got the warnings %q, want %d", warnings, len(want))
 			}
@@ -133,18 +134,37 @@ func TestEachAlarmNeedsOneWorkingAction(t *testing.T) {
 	}
 }
 
-func TestInstallationNeedsSubscriberOnObserverTopic(t *testing.T) {
-	for topic, want := range map[string]map[string]topicFault{alarmTopic: nil, otherTopic: {otherTopic: noSubscriber}} {
-		inAccount(t, topic, func(a *account) {
-			a.topics[otherTopic] = subscribed()
-			a.alarms[0].AlarmActions = []string{alarmTopic, otherTopic}
-			functions := accounttest.New()
-			functions.Function(installation.Observer, installation.TopicVariable+"="+topic)
+func TestAlertsNeedSubscriberOnObserverTopic(t *testing.T) {
+	for _, observer := range []string{installation.Observer, "shop-observer"} {
+		for topic, want := range map[string]map[string]topicFault{alarmTopic: nil, otherTopic: {otherTopic: noSubscriber}} {
+			inAccount(t, observer+" "+topic, func(a *account) {
+				a.topics[otherTopic] = subscribed()
+				a.alarms[0].AlarmActions = []string{otherTopic, alarmTopic}
+				a.functions[observer] = &lambda.GetFunctionConfigurationOutput{
+					Environment: &lambdatypes.EnvironmentResponse{Variables: map[string]string{installation.TopicVariable: topic}},
+				}
 
+				s := a.readStack(a.services())
+				if observer == installation.Observer {
+					s.Adopt(nil)
+				} else {
+					s.Manifest.Alerts = observer
+				}
+				a.wantSilent(s, want)
+			})
+		}
+	}
+}
+
+func TestStackWithoutAlarmsFails(t *testing.T) {
+	for allowed, want := range map[bool]string{false: Broken, true: NotTried} {
+		inAccount(t, want, func(a *account) {
+			a.alarms = nil
 			s := a.readStack(a.services())
-			s.AWS.config = functions.Config()
-			s.Adopt(nil)
-			a.wantSilent(s, want)
+			s.AllowSilentAlarms = allowed
+			if f := a.runChecks(s, "alarms")[0]; f.Result != want {
+				a.Errorf("got %+v, want %s", f, want)
+			}
 		})
 	}
 }
@@ -165,7 +185,7 @@ func TestUnreadableTopicNamesOptionalPermissions(t *testing.T) {
 	}
 }
 
-func TestAllowSilentAlarmsSuppressesWarning(t *testing.T) {
+func TestAllowSilentAlarmsAcceptsSilentTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		a.topics[alarmTopic] = subscribed()
