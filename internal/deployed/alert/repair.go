@@ -31,6 +31,8 @@ func (r Record) newPages(o Observation, now time.Time) (_ Record, list []notice)
 	for _, entry := range o.pagingEntries(0) {
 		at := entry.At.UnixMilli()
 		switch isRestart := entry.Kind == health.KindIgnoredError; {
+		case entry.Quiet:
+			continue
 		case !isRestart && at > before.Undone:
 			r.Undone = max(r.Undone, at)
 		case isRestart && at > before.restartsReported() && restartIsDue:
@@ -84,7 +86,7 @@ func (r Record) withRepair(o Observation, before State) Record {
 	}
 
 	r.again = true
-	r.Reason = "its incomplete ticks were rerun, or their reports have expired"
+	r.Reason = "its incomplete ticks were rerun or closed"
 
 	unclosed := o
 	unclosed.Closures = nil

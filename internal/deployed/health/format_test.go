@@ -14,11 +14,13 @@ func TestStoredFormatOfLedger(t *testing.T) {
 			"first": 1, "last": 2, "cause": "failed", "schedule": "rate(1 day) ", "rule": true,
 			"passed": 3, "blocked": true, "waived": true, "retry_missing": true
 		}],
-		"completed": [4], "floor": 5, "checked": 6, "replayed": 7, "dropped": 8,
+		"completed": [4], "floor": 5, "checked": 6, "replayed": 7, "dropped": 8, "closed": 18, "policy_skips": true,
 		"gaps": [{"from": 9, "to": 10, "at": 11}],
-		"ignored": [{"tick": 12, "at": 13, "error": "timeout", "after_commit": true, "rerun": 14}],
-		"overflows": [{"tick": 15, "at": 16, "count": 17}],
-		"oldest_skip": 18,
+		"ignored": [{"tick": 12, "at": 13, "error": "timeout", "after_commit": true, "rerun": 14, "from_lock": true}],
+		"overflows": [{
+			"tick": 15, "at": 16, "items": [{"key": "a", "reason": "invalid", "partitions": 2}],
+			"count": 17, "rerun": "id", "work_left": true
+		}],
 		"expired": [{"first": 19, "last": 20}],
 		"first_period": {"since": 21, "locked": true, "catch_up": 22, "silent_since": 23, "end": 24, "ended_at": 25, "latest_end": 26},
 		"unproven": [{"first": 27, "last": 28}],
@@ -27,7 +29,7 @@ func TestStoredFormatOfLedger(t *testing.T) {
 		"replaced": [{"first": 33, "last": 34}],
 		"copy": true
 	}`)
-	stored.Values(t, map[string]string{"failed": CauseFailed, "paused": CausePaused, "skipped": CauseSkipped})
+	stored.Values(t, map[string]string{"failed": CauseFailed, "paused": CausePaused, "skipped": CauseSkipped, "disabled": CauseDisabled})
 }
 
 func TestStoredFormatOfClosures(t *testing.T) {

@@ -2,7 +2,9 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -30,6 +32,62 @@ func (r Report) WithLostEvents(entries []history.Entry) Report {
 		return r
 	}
 
+	lost := r.hiddenTicks(entries)
+	r.EventsLost = len(lost) > 0
+	r.unproven = merge(r.unproven, lost)
+	return r
+}
+
+// UnrecordedQuery returns the history that [Report.Unrecorded] needs. It reports false if the observer does not track
+// the job's missed ticks, or if no tick can have been due in the outage.
+func (r Report) UnrecordedQuery(from, until time.Time) (_ history.Query, needed bool) {
+	if !r.TracksMissed() || !r.Done.After(r.uncheckedSince(from)) {
+		return history.Query{}, false
+	}
+
+	// The entries must reach back to a completion before the outage. Each attempt of a tick has up to two.
+	const entriesPerTick, margin, limit = 6, 20, 1000
+	times := r.ledger.times.from(cmp.Or(r.delivered, r.Done))
+	ticks := times.between(r.uncheckedSince(from), r.at)
+	dueInOutage := len(ticks) > 0 && !ticks[0].first.due.After(until)
+	mayHaveMoved := times.every > 0 // a rate can have restarted
+	return history.Query{Limit: min(ticks.count()*entriesPerTick+margin, limit)}, dueInOutage || mayHaveMoved
+}
+
+// Unrecorded returns the ticks that an outage of the observer has left without a recorded completion, and that are
+// neither listed nor closed. They may have run. The arguments from and until are the checks before and after the outage.
+func (r Report) Unrecorded(entries []history.Entry, from, until time.Time) []MissedTicks {
+	_, ticks := r.hiddenTicks(entries).splitAfter(r.uncheckedSince(from))
+	ticks, _ = ticks.splitAfter(until)
+	return r.withoutClosed(ticks).ranges("", CauseFailed, CauseSkipped)
+}
+
+// uncheckedSince returns the time after which a check could not yet list a due tick, because the tick had retries left.
+func (r Report) uncheckedSince(check time.Time) time.Time {
+	r.at = check
+	return r.retryCutoff()
+}
+
+// UnrecordedText names the result of [Report.Unrecorded], as in "2 ticks: A to B". If there are many ranges, it names
+// only the first and the last tick.
+func UnrecordedText(ranges []MissedTicks) string {
+	count, _ := CountMissed(ranges)
+	if count == 1 {
+		return "1 tick: " + ranges[0].span()
+	}
+	if len(ranges) > maxOutageRanges {
+		return fmt.Sprintf("%d of the ticks from %s to %s", count, formatTime(ranges[0].First), formatTime(ranges[len(ranges)-1].Last))
+	}
+
+	var spans []string
+	for _, m := range ranges {
+		spans = append(spans, m.span())
+	}
+	return fmt.Sprintf("%d ticks: %s", count, strings.Join(spans, ", "))
+}
+
+// hiddenTicks applies the completions in the entries again, and returns the missed ticks that the job does not list.
+func (r Report) hiddenTicks(entries []history.Entry) packedTicks {
 	neverPaused := r.watched // otherwise a later pause would explain every tick
 	neverPaused.Since = neverPaused.Changed
 	neverPaused.Paused = false
@@ -50,10 +108,7 @@ func (r Report) WithLostEvents(entries []history.Entry) Report {
 		expected := slices.ContainsFunc(ranges, func(t MissedTicks) bool { return t.Expected && t.Includes(m.due) })
 		return expected || r.mayBeLate(m) || !m.due.After(trackedSince(r.watched))
 	})
-
-	r.EventsLost = len(lost) > 0
-	r.unproven = merge(r.unproven, lost.pack())
-	return r
+	return lost.pack()
 }
 
 // historyIsBehind reports whether more than one run has started since the last recorded one, as while events are late.

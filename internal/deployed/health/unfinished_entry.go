@@ -40,6 +40,8 @@ type Entry struct {
 	Open bool
 	// Level is the health that the entry causes. It is Healthy if the entry is only listed.
 	Level Level
+	// Quiet reports that alerts must not name the entry, because it is old, or the alert about its outage has done so.
+	Quiet bool
 	// Ran reports that the handler completed an open tick, but the lock item could not record that.
 	Ran bool
 	// Closable reports that an operator can close the entry; see [Report.CheckClose].

@@ -15,6 +15,7 @@ import (
 const (
 	maxIgnored    = 100
 	maxErrorTexts = 20
+	maxErrorText  = 120 // bytes of an error or of an item's reason
 )
 
 // A storedError is a copy of an ignored error, which the next one replaces on the lock item. Times are in
@@ -26,6 +27,8 @@ type storedError struct {
 	AfterCommit bool   `json:"after_commit,omitempty"`
 	// Rerun is when a rerun completed the tick. The copy stays, so that a duplicate event cannot restore it.
 	Rerun int64 `json:"rerun,omitempty"`
+	// FromLock reports that no event has shown the error, so the ledger may also lack earlier errors.
+	FromLock bool `json:"from_lock,omitempty"`
 }
 
 // clearedText replaces the text of an older error.
@@ -42,22 +45,45 @@ func (e *storedError) clearText() {
 
 // recordIgnored copies the error that a run has ignored. The ledger keeps one error for each tick, so the error
 // replaces an earlier copy, but only if it is newer than that copy and than any rerun of the tick.
-func (l *ledger) recordIgnored(ignored control.IgnoredError) {
-	stored := storedError{Tick: ignored.Tick.UnixMilli(), At: ignored.At.UnixMilli(), Err: cut.Short(ignored.Err, 120), AfterCommit: ignored.AfterCommit}
-	sameTick := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Tick == stored.Tick })
+func (l *ledger) recordIgnored(ignored control.IgnoredError, now time.Time) {
+	stored := storedErrorOf(ignored)
+	sameTick := l.indexOfError(ignored.Tick)
 	switch {
 	case sameTick < 0:
 		l.Ignored = append(l.Ignored, stored)
 	case stored.At > max(l.Ignored[sameTick].At, l.Ignored[sameTick].Rerun):
 		l.Ignored[sameTick] = stored
+	default:
+		l.Ignored[sameTick].FromLock = false
 	}
-	l.limitIgnored()
+	l.limitIgnored(now)
+}
+
+// copyIgnored copies the lock item's error if the ledger lacks its tick, because the lock item forgets the error.
+func (l *ledger) copyIgnored(lock control.State, now time.Time) {
+	if lock.Ignored == nil || lock.Ignored.Tick.IsZero() || l.indexOfError(lock.Ignored.Tick) >= 0 {
+		return
+	}
+
+	stored := storedErrorOf(*lock.Ignored)
+	stored.FromLock = true
+	l.Ignored = append(l.Ignored, stored)
+	l.limitIgnored(now)
+}
+
+func storedErrorOf(ignored control.IgnoredError) storedError {
+	return storedError{Tick: ignored.Tick.UnixMilli(), At: ignored.At.UnixMilli(), Err: cut.Short(ignored.Err, maxErrorText), AfterCommit: ignored.AfterCommit}
+}
+
+// indexOfError returns the index of a tick's error, or -1.
+func (l *ledger) indexOfError(tick time.Time) int {
+	return slices.IndexFunc(l.Ignored, func(e storedError) bool { return e.Tick == tick.UnixMilli() })
 }
 
 // limitIgnored applies the limits after one error was added. It clears the text of the error that is no longer
 // among the newest maxErrorTexts. Beyond maxIgnored, it drops the oldest error whose tick has been rerun, or
 // else the oldest of all.
-func (l *ledger) limitIgnored() {
+func (l *ledger) limitIgnored(now time.Time) {
 	if withoutText := len(l.Ignored) - maxErrorTexts; withoutText > 0 {
 		l.Ignored[withoutText-1].clearText() // earlier calls have cleared the older texts
 	}
@@ -65,9 +91,9 @@ func (l *ledger) limitIgnored() {
 		return
 	}
 	i := slices.IndexFunc(l.Ignored, func(old storedError) bool { return old.Rerun != 0 })
-	i = max(i, 0)                                    // if none was rerun, drop the oldest
-	if dropped := l.Ignored[i]; dropped.Rerun == 0 { // unfinished work is lost from the list
-		l.dropUntil(fromMilli(dropped.At).Add(itemloop.IgnoredLifetime))
+	if i < 0 { // unfinished work is lost from the list
+		i = 0
+		l.Dropped = now.UnixMilli()
 	}
 	l.Ignored = slices.Delete(l.Ignored, i, i+1)
 }
@@ -95,6 +121,8 @@ func (r Report) ignoredEntries() (entries []Entry) {
 		if !slices.ContainsFunc(entries, func(e Entry) bool { return e.Includes(ignored.Tick) }) {
 			e := Entry{Kind: KindIgnoredError, First: ignored.Tick, Last: ignored.Tick, Count: 1, At: ignored.At, Level: level, Ignored: ignored}
 			e.Remedy = forceTick(ignored.Tick, FixCause)
+			onLock := r.Lock.Ignored != nil && e.Includes(r.Lock.Ignored.Tick)
+			e.Quiet = !onLock && r.at.Sub(e.At) >= itemloop.IgnoredLifetime
 			entries = append(entries, e)
 		}
 	}

@@ -1,32 +1,11 @@
 package health
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
-
-func TestSkipsAreDisplacedOnlyInFullListOfSeveralTicks(t *testing.T) {
-	const full = events.MaxSkipped
-	for _, c := range []struct {
-		listed, total, oldestTick int
-		want                      bool
-	}{
-		{full, full + 1, 1, true},
-		{full, full, 1, false},
-		{full - 1, full + 1, 1, false},
-		{full, full + 1, 2, false},
-	} {
-		items := slices.Repeat([]events.SkippedItem{{Tick: clockAt(2)}}, c.listed)
-		items[0].Tick = clockAt(c.oldestTick)
-		lock := control.State{Skipped: items, SkippedTotal: c.total}
-		if got := skipsDisplaced(lock, []Entry{{Kind: KindSkippedItems}}); got != c.want {
-			t.Errorf("%+v: displaced = %t", c, got)
-		}
-	}
-}
 
 func TestSkipsOfTickWithOtherEntryAreNotGrouped(t *testing.T) {
 	r := Report{at: clockAt(3), Lock: control.State{

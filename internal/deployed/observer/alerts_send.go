@@ -126,6 +126,9 @@ func (m *Messages) publish(ctx context.Context, o *Observer, batch []alert.Recor
 	errs := writeEach(ctx, batch, func(r alert.Record) error {
 		change, reason := r.Change()
 		o.Logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", change.String()), slog.String("reason", reason))
+		if err := o.listOutage(ctx, r); err != nil {
+			return err
+		}
 		if slices.Contains(repeat, r.Job.Name) {
 			return nil
 		}

@@ -16,12 +16,12 @@ import (
 
 // mayStayMissing has the exemptions for work that no report needs to list.
 func (o *onCall) mayStayMissing(d simulation.Due) bool {
-	age := time.Since(d.At)
-	wasOff := d.Off && !o.plan.catchesUp()
-	skipExpired := o.dueDuring(d.At, "bad item") && age > simulation.Day
-	errorExpired := o.dueDuring(d.At, "ignore") && age > 7*simulation.Day
-	return wasOff || skipExpired || errorExpired || o.mayHaveExpired(d) || o.mayBeUnseen(d) || o.mayBeForgotten(d)
+	return o.mayBeOffUnlisted(d) || o.mayHaveExpired(d) || o.mayBeUnseen(d) || o.mayBeForgotten(d)
 }
+
+// mayBeOffUnlisted is the exemption for a tick that was due while the trigger was off. Only an alert lists it, and only if
+// a check saw the outage, and no bypass or edit makes the tick doubtful. TestOperatorRecoversFromRandomTriggerOutages has no such exemption.
+func (o *onCall) mayBeOffUnlisted(d simulation.Due) bool { return d.Off && !o.plan.catchesUp() }
 
 // mayBeForgotten is the exemption for the gaps and skipped items that a reset has removed from the lock item.
 // See docs/repairs.md#reset-a-lock.
@@ -29,13 +29,13 @@ func (o *onCall) mayBeForgotten(d simulation.Due) bool {
 	return slices.ContainsFunc(o.forgotten, d.At.Equal)
 }
 
-// mayHaveExpired is the exemption for a missed tick that a completion passed at least 30 days ago.
+// mayHaveExpired is the exemption for a tick that was dropped on purpose, and that a completion passed at least 30 days ago.
 func (o *onCall) mayHaveExpired(d simulation.Due) bool {
 	passedLongAgo := func(later simulation.Due) bool {
 		old := later.At.After(d.At) && time.Since(later.At) >= health.MissedRetention
 		return old && o.isDone(later) && !o.dueDuring(later.At, unlocked...)
 	}
-	return !o.plan.catchesUp() && slices.ContainsFunc(o.Dues(o.job), passedLongAgo)
+	return !o.plan.catchesUp() && o.mayLookHealthy(d) && slices.ContainsFunc(o.Dues(o.job), passedLongAgo)
 }
 
 // mayBeUnseen is the exemption for a tick that has no stored event, and that no check saw overdue before
@@ -88,17 +88,17 @@ func (o *onCall) onlyOverlapped(d simulation.Due) (skipped bool) {
 	return skipped
 }
 
-// mayBeDropped is the exemption for evidence that has expired, because the limit of newer skipped items or
+// mayBeDropped is the exemption for evidence that was dropped, because the limit of newer skipped items or
 // ignored errors was reached. It applies only to the job's health, and only while why says so.
 func (o *onCall) mayBeDropped(d simulation.Due) bool {
-	const keptErrors = 100
-	displaced := func(cause string, limit int) bool {
+	const keptTicks = 100
+	displaced := func(cause string) bool {
 		newer := slices.DeleteFunc(slices.Clone(o.Dues(o.job)), func(other simulation.Due) bool {
 			return !other.At.After(d.At) || !o.dueDuring(other.At, cause)
 		})
-		return o.dueDuring(d.At, cause) && len(newer) >= limit
+		return o.dueDuring(d.At, cause) && len(newer) >= keptTicks
 	}
-	return o.listDropped && (displaced("bad item", events.MaxSkipped) || displaced("ignore", keptErrors))
+	return o.listDropped && (displaced("bad item") || displaced("ignore"))
 }
 
 // mayAwaitNextTick returns the exemption for work that the job's next run covers. It applies only after a pause, a

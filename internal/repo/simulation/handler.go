@@ -180,6 +180,13 @@ func (s *Installation) Dues(f *Function) []Due {
 	return slices.Clip(source.dues)
 }
 
+// AddDue adds a due time that the test fires itself, so that the tick has work. It must be the newest.
+func (s *Installation) AddDue(f *Function, at time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f.dues = append(f.dues, Due{At: at})
+}
+
 // Effects returns how often the least and the most frequent effect of a due time has happened. Both are 1
 // if the work was done exactly once.
 func (s *Installation) Effects(f *Function, due time.Time) (least, most int) {

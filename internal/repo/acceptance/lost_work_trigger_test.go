@@ -1,0 +1,134 @@
+package acceptance
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/repo/seed"
+	"github.com/solotick/solotick/internal/repo/simulation"
+)
+
+// loseTicksOfTrigger disables an hourly function's trigger for three ticks, and waits for the alert that names them.
+func loseTicksOfTrigger(s *simulation.Installation, spec string) *simulation.Function {
+	f := s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly, Spec: spec, Items: 2})
+	s.PassTicks(f, 2)
+	s.Disable("report")
+	s.PassTicks(f, 3)
+	s.Enable("report")
+	s.PassTicks(f, 1)
+	return f
+}
+
+func TestTicksOfRestoredTriggerAreListed(t *testing.T) {
+	for _, spec := range []string{"", `{"policy":"skip_when_alive"}`} {
+		simulate(t, func(s *simulation.Installation) {
+			f := loseTicksOfTrigger(s, spec)
+			wantLostWork(s, "report")
+			s.Want(exitOK, "why report", "3 ticks were missed", "while the trigger was off")
+			if open := s.OpenIncidents(); len(open) > 0 {
+				s.Errorf("got the open incidents %v", open)
+			}
+
+			followWhyUntilDone(s, "report")
+			wantDoneOnce(s, f)
+			wantNoLostWork(s, "report")
+		})
+	}
+}
+
+func TestTicksThatNextRunCoversAreNotListed(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := loseTicksOfTrigger(s, longSpec)
+		wantDoneOnce(s, f)
+		wantNoLostWork(s, "report")
+	})
+}
+
+func TestLaterRecoveryDoesNotRepeatCommandOfOutage(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := loseTicksOfTrigger(s, "")
+		f.Fails = true
+		s.PassTicks(f, 1)
+		f.Fails = false
+		s.PassTicks(f, 3)
+
+		for _, m := range s.Messages() {
+			followRuns(s, m.Text)
+		}
+		wantDoneOnce(s, f)
+	})
+}
+
+// The edit can have preceded the last tick before the check that saw it.
+func TestTickThatEditMayHaveRemovedIsNotListed(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		f := s.Deploy(&simulation.Function{Name: "report", Schedule: "cron(5 * * * ? *)"})
+		s.Until(nightMinute(70))
+		s.Disable("report")
+		s.Until(nightMinute(243))
+		s.Reschedule(f, "cron(35 * * * ? *)")
+		s.Enable("report")
+		s.PassTicks(f, 2)
+
+		s.Want(exitOK, "why report", "2 ticks were missed")
+		followWhyUntilDone(s, "report")
+		wantDoneOnce(s, f)
+	})
+}
+
+// The operator runs every command of every alert, at random times, and then every command of why.
+func TestOperatorRecoversFromRandomTriggerOutages(t *testing.T) {
+	first := seed.First(t)
+	for i := range seed.Cases(t, 60) {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			t.Parallel()
+			simulate(t, func(s *simulation.Installation) { playTriggerOutages(s, rand.New(rand.NewPCG(first, uint64(i)))) })
+		})
+	}
+}
+
+func playTriggerOutages(s *simulation.Installation, random *rand.Rand) {
+	schedules := []string{simulation.Hourly, "cron(17 * * * ? *)", "cron(3/20 * * * ? *)", "cron(8,28 * * * ? *)"}
+	f := s.Deploy(&simulation.Function{Name: "report", Schedule: schedules[random.IntN(len(schedules))], Scheduler: random.IntN(2) == 0})
+	passUpTo := func(minutes int) { s.Pass(time.Duration(1+random.IntN(minutes)) * time.Minute) }
+	followAlerts := func() {
+		for _, m := range s.TakeMessages() {
+			followRuns(s, m.Text)
+		}
+	}
+	s.PassTicks(f, 2)
+
+	for range 1 + random.IntN(3) {
+		passUpTo(90)
+		if random.IntN(3) == 0 {
+			s.DeleteTrigger("report")
+			passUpTo(240)
+			s.Deploy(f)
+		} else {
+			s.Disable("report")
+			passUpTo(240)
+			s.Enable("report")
+		}
+
+		passUpTo(120)
+		if random.IntN(2) == 0 {
+			followAlerts()
+		}
+	}
+
+	s.Pass(3 * time.Hour)
+	if readsAlerts := random.IntN(3) > 0; readsAlerts {
+		followAlerts()
+	}
+	followWhyUntilDone(s, "report")
+	s.Pass(15 * time.Minute)
+
+	wantDoneOnce(s, f)
+	s.Want(exitOK, "status --check")
+	for _, open := range s.OpenIncidents() {
+		s.Errorf("an incident is open: %s", strings.TrimSpace(open.Summary))
+	}
+}
