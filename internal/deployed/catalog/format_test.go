@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/repo/stored"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -19,5 +20,5 @@ func TestStoredFormatOfJobs(t *testing.T) {
 	}`)
 
 	stored.JSON[[]catalog.Lost](t, `[{"entry": `+entry+`, "reason": "deleted", "bypassed": true}]`)
-	stored.Values(t, map[string]string{"ALERT#solotick-observer#lost": catalog.LostKey})
+	stored.Values(t, map[string]string{"ALERT#solotick-observer#lost": catalog.LostKey, "#unlocked": discovery.UnlockedSuffix})
 }

@@ -38,8 +38,8 @@ func ListTriggers(names []string) string {
 // the incident of a job's disabled trigger by mistake.
 func AcceptStep(function string) Step {
 	return Step{
-		Text: "If the trigger only keeps the function warm, or the handler picks its tasks by the clock, do not add a lock. " +
-			"Accept the trigger instead. Its runs can then overlap, and its failures send no alert:",
+		Text: "Do not add a lock if a trigger only keeps the function warm, or if the handler picks its tasks by the clock. " +
+			"Fix any other triggers first, and then accept all that remain. Their runs can overlap, and their failures send no alert:",
 		Args: []string{"progress", function + discovery.UnlockedSuffix, "--close", "--reason", "intended"},
 	}
 }
