@@ -19,7 +19,7 @@ import (
 const FleetError = `upload to the warehouse: 502 <html><b>Bad Gateway</b><img src=x></html>`
 
 // RunFleet deploys hourly jobs and runs them until end, which must be at least six hours away. It returns each job's
-// health at that time, by name. There is a job for every level except waiting and unpaused, and the given further jobs are healthy.
+// health at that time, by name. There is a job for every level except waiting, unpaused and bypassed, and the given further jobs are healthy.
 // No tick is due within 20 minutes after end.
 func (s *Installation) RunFleet(end time.Time, healthy ...string) map[string]string {
 	s.Helper()
