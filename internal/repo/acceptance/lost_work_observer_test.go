@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
 const unrecordedSubject = "ticks left no record during an outage of the observer"
@@ -120,6 +121,46 @@ func TestSecondOutageNamesOnlyItsOwnTicks(t *testing.T) {
 		blackout(s, nightMinute(440))
 		s.Pass(time.Hour)
 		wantTexts(s, s.WantMessages(unrecordedSubject), "export: 1 tick: 2000-01-03T08:25:00Z")
+	})
+}
+
+func TestNoticeIsSentAfterSNSRecovers(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		s.Account.Edit(func() { s.Account.Deny = "Publish" })
+		loseTicks(s)
+		s.Account.Edit(func() { s.Account.Deny = "" })
+		if len(s.TakeObserverErrors()) == 0 {
+			s.Error("no check has failed, so no alarm fires")
+		}
+
+		s.Pass(time.Hour)
+		wantTexts(s, s.WantMessages(unrecordedSubject), "export: 2 ticks")
+	})
+}
+
+func TestNoticeNamesJobWhoseHistoryCannotBeRead(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		s.Deploy(&simulation.Function{Name: "export", Schedule: "cron(25 * * * ? *)"})
+		s.Until(nightMinute(110))
+		blackout(s, nightMinute(260))
+		readsHistory := func(r dynamotest.FaultRequest) bool { return strings.Contains(string(r.Body), "RUN#") }
+		s.DB.Inject(dynamotest.Fault{Operation: "Query", Match: readsHistory, Kind: dynamotest.FaultError, Code: "AccessDeniedException", Count: -1})
+
+		s.Pass(40 * time.Minute)
+		s.WantMessages()
+		s.Pass(time.Hour)
+		wantTexts(s, s.WantMessages(unrecordedSubject), "export: its records cannot be read")
+	})
+}
+
+func TestNoticeFollowsOutageOfTable(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		s.Deploy(&simulation.Function{Name: "archive", Schedule: "cron(30 * * * ? *)", Scheduler: true})
+		passOutage(s)
+		s.TakeObserverErrors()
+		s.Pass(time.Hour)
+
+		wantTexts(s, s.WantMessages(unrecordedSubject), "archive: 2 ticks: 2000-01-03T03:30:00Z to 2000-01-03T04:30:00Z")
 	})
 }
 

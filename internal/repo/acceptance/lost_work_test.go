@@ -113,6 +113,10 @@ func TestLostWorkStaysListedUntilItIsRun(t *testing.T) {
 			a.Errorf("the dashboard calls the job healthy:\n%s", log)
 		}
 
+		if _, found := rerunAt(a.Installation, "bill", nightAfter(1)); !found {
+			a.Errorf("why offers no command for the tick:\n%s", a.Shell(whyBillAt(nightAfter(1))))
+		}
+
 		followWhyUntilDone(a.Installation, "bill")
 		a.deliverWork(f, monthlyTick(5))
 		wantNoLostWork(a.Installation, "bill")

@@ -3,12 +3,14 @@ package acceptance
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
 // loseTicksOfTrigger disables an hourly function's trigger for three ticks, and waits for the alert that names them.
@@ -58,6 +60,23 @@ func TestLaterRecoveryDoesNotRepeatCommandOfOutage(t *testing.T) {
 		for _, m := range s.Messages() {
 			followRuns(s, m.Text)
 		}
+		wantDoneOnce(s, f)
+	})
+}
+
+func TestTicksOfRestoredTriggerAreListedAfterFailedWrite(t *testing.T) {
+	simulate(t, func(s *simulation.Installation) {
+		listsOutage := func(r dynamotest.FaultRequest) bool {
+			return strings.Contains(string(r.Body), `\"cause\":\"disabled\"`)
+		}
+		s.DB.Inject(dynamotest.Fault{Operation: "PutItem", Match: listsOutage, Kind: dynamotest.FaultError, Code: "AccessDeniedException"})
+		f := loseTicksOfTrigger(s, "")
+		s.TakeObserverErrors()
+		if !slices.ContainsFunc(s.DB.Requests(), func(r dynamotest.Request) bool { return r.Fault == dynamotest.FaultError }) {
+			s.Fatal("no write has failed")
+		}
+
+		followWhyUntilDone(s, "report")
 		wantDoneOnce(s, f)
 	})
 }
