@@ -6,6 +6,7 @@ package browser
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -119,7 +120,8 @@ func (p *tab) watch(event any) {
 	problem := ""
 	switch e := event.(type) {
 	case *log.EventEntryAdded:
-		if e.Entry.Level == log.LevelError {
+		rejectedAction := strings.HasSuffix(e.Entry.URL, "/do") && strings.Contains(e.Entry.Text, "409")
+		if e.Entry.Level == log.LevelError && !rejectedAction {
 			problem = "console error: " + e.Entry.Text + " " + e.Entry.URL
 		}
 	case *runtime.EventExceptionThrown:
@@ -195,6 +197,26 @@ func (p *tab) setViewport(width, height int64, scheme string, options ...chromed
 	p.Helper()
 	p.do(chromedp.EmulateViewport(width, height, options...),
 		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
+}
+
+// inBothWidths checks that the page fits a narrow and a wide screen, and takes a screenshot of each.
+func (p *tab) inBothWidths(name string) {
+	p.Helper()
+	for _, width := range []int64{390, 1440} {
+		p.setViewport(width, 900, "light")
+		p.until(fmt.Sprintf(`innerWidth === %d && document.documentElement.scrollWidth <= innerWidth`, width))
+		p.screenshot(fmt.Sprintf("%s-%d.png", name, width))
+	}
+}
+
+// checkRejected clicks a button, and waits for a message beside it.
+func (p *tab) checkRejected(button, message string) {
+	p.Helper()
+	evaluate[bool](p, `trouble.hidden = true`)
+	p.click(button)
+	p.until(fmt.Sprintf(`!trouble.hidden && trouble.textContent.includes(%q)`, message))
+	p.until(`((a, b) => Math.max(a.top - b.bottom, b.top - a.bottom, a.left - b.right, b.left - a.right) < 20)(
+		trouble.getBoundingClientRect(), document.querySelector('` + button + `').getBoundingClientRect())`)
 }
 
 // setTimeZone sets the browser's time zone.

@@ -29,11 +29,17 @@ func TestMain(m *testing.M) {
 		awsenv.ClearLocal()
 		os.Exit(m.Run())
 	}
-	solotick.Start(monthly, func(context.Context, *solotick.Run) error { return nil })
+	solotick.Start(monthly, func(ctx context.Context, run *solotick.Run) error {
+		if run.Tick.Before(time.Now()) { // a real run lasts until the test kills it
+			<-ctx.Done()
+		}
+		return ctx.Err()
+	})
 }
 
-// Simulated runs must be distinguishable from scheduled runs.
-func TestSimulateYearFromUI(t *testing.T) {
+// openMonthly runs the monthly job without its schedule, and opens the job's details.
+func openMonthly(t *testing.T) *tab {
+	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -53,12 +59,60 @@ func TestSimulateYearFromUI(t *testing.T) {
 	p.do(chromedp.Navigate(local.URL))
 	p.click(".job .toggle")
 	p.click(".job .dates summary")
-	year := time.Now().Year() + 1
-	evaluate[string](p, fmt.Sprintf(`document.querySelectorAll(".job input").forEach((field, i) => { field.value = ["%d-01-01", "%[1]d-12-31"][i]; }), ""`, year))
+	return p
+}
+
+// simulateYears simulates the ticks of the next years, and returns the last year.
+func (p *tab) simulateYears(years int) int {
+	p.Helper()
+	now := time.Now().Year()
+	evaluate[string](p, fmt.Sprintf(`document.querySelectorAll(".job input").forEach((field, i) => { field.value = ["%d-01-01", "%d-12-31"][i]; }), ""`, now+1, now+years))
 	p.click(".job [data-do=dates]")
+	p.until(fmt.Sprintf(`%s.includes("simulated %d ticks from")`, text("#lines"), 12*years))
+	return now + years
+}
+
+// Simulated runs must be distinguishable from scheduled runs.
+func TestSimulateYearFromUI(t *testing.T) {
+	p := openMonthly(t)
+	year := p.simulateYears(1)
 	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("Simulated tick: %d-12-01 02:00 CET")`, year))
 	p.until(`document.querySelector(".job .lanes").textContent.includes("1 (dates)")`)
-	p.until(`document.getElementById("lines").textContent.includes("12 ticks from")`)
 	p.screenshot("simulated.png")
 	p.checkNoErrors()
+}
+
+func TestSimulatedTicksDoNotHideKilledRun(t *testing.T) {
+	p := openMonthly(t)
+	p.simulateYears(4)
+	p.click(".job [data-do=deliver]")
+	p.until(text(".job .headline") + `.includes("holds the lock") && document.querySelector(".job .head:not(.idle, .gone)")`)
+	p.press(".job .head:not(.idle, .gone) [data-do=kill]")
+
+	p.until(text(".job .last") + `.startsWith("✕ killed")`)
+	if got := evaluate[string](p, text(".job .health")); got != "✕ failing" {
+		t.Errorf("got the health %q beside the killed run, want failing", got)
+	}
+	p.until(`document.querySelector(".strip").ariaLabel === "Recent ticks: 1 killed"`)
+	p.until(`document.querySelectorAll(".simulated li").length === 40`)
+	p.until(`document.querySelector(".simulated .omitted").innerText.includes("40")`)
+	p.inBothWidths("simulated-killed")
+
+	p.simulateYears(1) // takes over the dead holder's lock
+	p.until(text(".job .last") + `.endsWith("(simulated)") && ` + text(".job .headline") + ` === "The lock is free"`)
+	if got := evaluate[string](p, text(".job .health")); got != "✕ failing" {
+		t.Errorf("got the health %q after a simulation, want failing", got)
+	}
+	p.checkNoErrors()
+}
+
+func TestPausedJobRejectsActionsBesideButton(t *testing.T) {
+	p := openMonthly(t)
+	p.click(".job [data-do=pause]")
+	p.until(`document.querySelector(".job.paused")`)
+
+	for _, action := range []string{"deliver", "next", "dates"} {
+		p.checkRejected(".job [data-do="+action+"]", "is paused")
+	}
+	p.inBothWidths("paused")
 }

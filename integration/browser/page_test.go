@@ -91,11 +91,10 @@ func TestUIActions(t *testing.T) {
 		p.until(`document.querySelector("#order-sweeper.expired")`)
 		p.click(`#order-sweeper [data-do="disconnect"].on`) // reconnect
 	})
-	step("a paused job skips ticks and shows the reason", func(p *tab) {
+	step("a paused job rejects a tick", func(p *tab) {
 		p.click("#cache-refresh [data-do=pause]")
 		p.until(`document.querySelector("#cache-refresh .headline").textContent === "Paused by you"`)
-		p.click("#cache-refresh [data-do=deliver]")
-		p.until(`document.querySelector("#cache-refresh .why").textContent.includes("paused by you")`)
+		p.checkRejected("#cache-refresh [data-do=twice]", "is paused")
 		p.click("#cache-refresh [data-do=pause]")
 	})
 	step("the tour starts from the keyboard and completes", func(p *tab) {
@@ -103,13 +102,16 @@ func TestUIActions(t *testing.T) {
 		p.until(`document.querySelector("#steps .end")`)
 		p.screenshot("tour.png")
 	})
-	step("the tour starts with a paused job and a frozen process", func(p *tab) {
+	step("the tour keeps a pause, and thaws a frozen process", func(p *tab) {
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper.held")`)
 		p.press(busy + "[data-do=freeze]")
 		p.until(`document.querySelector("#order-sweeper .headline").textContent.startsWith("Frozen process")`)
 		p.click("#order-sweeper [data-do=pause]")
 		p.until(`document.querySelector("#order-sweeper.paused")`)
+		p.checkRejected("#tour", "is paused")
+		p.click("#order-sweeper.paused [data-do=pause]")
+		p.until(`!document.querySelector("#order-sweeper.paused")`)
 		p.click("#tour")
 		p.until(`document.querySelector("#steps .current")`)
 		p.until(`document.querySelector("#steps .end")`)

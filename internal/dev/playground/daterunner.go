@@ -105,6 +105,43 @@ func (l *dateLocks) now(caller string) time.Time {
 	return time.Time{}
 }
 
+// holdSchedule acquires a job's regular lock for a simulated run. If a real run has died with the lock, that run
+// becomes the job's previous run. A plain takeover would delete its record, and the job would look healthy.
+func (l *dateLocks) holdSchedule(ctx context.Context, spec job.Spec) (*lockkit.Lease, error) {
+	key, err := l.schedules.Key(spec.Name)
+	if err != nil {
+		return nil, err
+	}
+	table := aws.String(l.schedules.Table())
+	before, err := l.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: table, Key: key, ConsistentRead: aws.Bool(true)})
+	if err != nil {
+		return nil, err
+	}
+
+	lease, err := l.schedules.Acquire(ctx, spec.Name, spec.Lease, lockkit.KeepTrying(), lockkit.WithoutTTL())
+	if err != nil {
+		return nil, err
+	}
+
+	former, tookOver := lease.Takeover()
+	owner, _ := before.Item[lockkit.AttrOwner].(*types.AttributeValueMemberS)
+	run := before.Item[lockkit.AttrRun]
+	if !tookOver || run == nil || owner == nil || owner.Value != former.Owner {
+		return lease, nil
+	}
+
+	_, err = l.client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
+		TableName: table, Key: key, UpdateExpression: aws.String("SET #prev = :run"),
+		ExpressionAttributeNames: map[string]string{"#prev": lockkit.AttrPrev}, ExpressionAttributeValues: lockkit.Item{":run": run},
+	})
+	if err != nil {
+		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		return nil, errors.Join(err, lease.Release(bounded))
+	}
+	return lease, nil
+}
+
 // prepareLock frees a job's simulation lock and sets its last completed tick and token. If the
 // completed tick is unchanged, the checkpoint is kept so that an unfinished run can resume.
 func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Time, token int64) error {
@@ -200,7 +237,9 @@ func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (con
 	state.Lease = simulated.Lease
 	state.Renewed = simulated.Renewed
 	state.Run = simulated.Run
-	state.Prev = simulated.Prev
+	if simulated.Chain != nil { // otherwise the previous real run decides the job's health
+		state.Prev = simulated.Prev
+	}
 	state.Chain = simulated.Chain
 	state.Partitions = simulated.Partitions
 	return state, err

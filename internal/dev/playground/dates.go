@@ -11,7 +11,6 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -79,17 +78,21 @@ func (p *Playground) startNext(ctx context.Context, job string) error {
 	if tick.IsZero() {
 		return fmt.Errorf("%s with schedule %s has no future ticks: simulate past dates instead", job, spec.Schedule)
 	}
-	return p.startDates(job, []time.Time{tick})
+	return p.startDates(ctx, job, []time.Time{tick})
 }
 
 // startDates simulates ticks in the background and reports the result in the web UI.
-func (p *Playground) startDates(job string, ticks []time.Time) error {
+func (p *Playground) startDates(ctx context.Context, job string, ticks []time.Time) error {
 	if p.options.Profile != nil {
 		return ErrDatesWithProfile
 	}
 	if p.job(job).dates.active.Load() != nil {
 		return errBusy(job)
 	}
+	if err := p.checkNotPaused(ctx, job); err != nil {
+		return err
+	}
+
 	p.start(func(ctx context.Context) {
 		zone := show.Zone(p.job(job).Spec.TimeZone)
 		what := "tick " + show.Moment(ticks[0], zone)
@@ -216,13 +219,13 @@ func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, be
 		return run, causeOf(stoppable, err)
 	}
 	if state.PauseInEffect {
-		return run, errors.New("the job is paused: resume it first")
+		return run, errPaused(job)
 	}
 	if len(state.Partitions) > 0 { // each partition has its own lock, so acquiring the job's lock would not exclude them
 		return run, errors.New("the partitions of another tick are unfinished: wait for that tick, or skip it")
 	}
 
-	lease, err := p.dates.schedules.Acquire(stoppable, job, spec.Lease, lockkit.KeepTrying(), lockkit.WithoutTTL())
+	lease, err := p.dates.holdSchedule(stoppable, spec)
 	if err != nil {
 		return run, causeOf(stoppable, err)
 	}

@@ -94,6 +94,9 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		if err := checkDeliverable(j.Spec); err != nil {
 			return err
 		}
+		if err := p.checkNotPaused(ctx, a.Job); err != nil {
+			return err
+		}
 
 		p.Board.AddLine(a.Job, "you", activity)
 		return p.deliverNow(ctx, a.Job, copies)
@@ -104,14 +107,14 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		"twice":   func() error { return deliver(2, "delivering the same tick twice concurrently") },
 		"pause":   func() error { return p.pause(ctx, a.Job) },
 		"resume":  func() error { return p.resume(ctx, a.Job) },
-		"tour":    func() error { return p.startTour(a.Job) },
+		"tour":    func() error { return p.startTour(ctx, a.Job) },
 		"next":    func() error { return p.startNext(ctx, a.Job) },
 		"dates": func() error {
 			ticks, err := Dates{a.From, a.To}.ticks(j.Spec)
 			if err != nil {
 				return err
 			}
-			return p.startDates(a.Job, ticks)
+			return p.startDates(ctx, a.Job, ticks)
 		},
 		"stop": func() error {
 			if !j.dates.stopAfterRun(errStopped) {
@@ -163,7 +166,10 @@ func (p *Playground) repeat(ctx context.Context, id int64) error {
 	}
 	tick := time.UnixMilli(run.Tick).UTC()
 	if run.Simulated && run.Tick != 0 {
-		return p.startDates(run.Job, []time.Time{tick})
+		return p.startDates(ctx, run.Job, []time.Time{tick})
+	}
+	if err := p.checkNotPaused(ctx, run.Job); err != nil {
+		return err
 	}
 	state, err := p.LockState(ctx, run.Job)
 	if err != nil {
@@ -192,6 +198,17 @@ func sinceOf(run board.Run, spec job.Spec) time.Time {
 	s, _ := schedule.Parse(spec.Schedule, spec.TimeZone) // without a schedule there is no previous tick
 	return s.Before(tick)
 }
+
+// checkNotPaused rejects a request to run a paused job, so that the web UI can say why nothing happens.
+func (p *Playground) checkNotPaused(ctx context.Context, job string) error {
+	state, err := p.LockState(ctx, job)
+	if err == nil && state.PauseInEffect {
+		return errPaused(job)
+	}
+	return err
+}
+
+func errPaused(job string) error { return fmt.Errorf("job %s is paused: resume it first", job) }
 
 func (p *Playground) pause(ctx context.Context, job string) error {
 	defer p.showLock(ctx, job)

@@ -25,7 +25,10 @@ var tourSteps = []string{
 }
 
 // startTour starts the guided tour of a job, which shows fencing on real processes.
-func (p *Playground) startTour(job string) error {
+func (p *Playground) startTour(ctx context.Context, job string) error {
+	if err := p.checkNotPaused(ctx, job); err != nil {
+		return err
+	}
 	if !p.touring.TryLock() {
 		return errors.New("the tour is already running")
 	}
@@ -141,12 +144,10 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	return run, nil
 }
 
-// undoFaults thaws and reconnects a job's processes and resumes the job, so that a run can
-// start.
+// undoFaults thaws and reconnects a job's processes, so that a run can start.
 func (p *Playground) undoFaults(ctx context.Context, job string) error {
 	var failed []error
-	view := p.Board.Since(0)
-	for _, env := range view.Environments {
+	for _, env := range p.Board.Since(0).Environments {
 		if env.Job != job || env.Exited != 0 {
 			continue
 		}
@@ -155,11 +156,6 @@ func (p *Playground) undoFaults(ctx context.Context, job string) error {
 		}
 		if env.Frozen {
 			failed = append(failed, p.thaw(ctx, env.ID))
-		}
-	}
-	for _, j := range view.Jobs {
-		if j.Name == job && j.Paused != nil {
-			failed = append(failed, p.resume(ctx, job))
 		}
 	}
 	return errors.Join(failed...)

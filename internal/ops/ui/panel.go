@@ -3,8 +3,10 @@ package ui
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/catalog"
 	"github.com/solotick/solotick/internal/ops/diagnose"
@@ -112,7 +114,7 @@ func readPanel(ctx context.Context, c *operator.Client, j catalog.Job, at string
 			panel.Status = append(panel.Status, Field{Name: names[i], Cell: cellOf(cell)})
 		}
 	}
-	panel.History, panel.HistoryNote, err = readHistory(ctx, c, j)
+	panel.History, panel.HistoryNote, err = readHistory(ctx, c, j, state)
 	if err != nil {
 		panel.HistoryError = text(err.Error())
 	}
@@ -134,9 +136,9 @@ func stepsOf(d why.Diagnosis, text func(string) string) (steps []Step) {
 	return steps
 }
 
-func readHistory(ctx context.Context, c *operator.Client, j catalog.Job) (table [][]Cell, note string, _ error) {
+func readHistory(ctx context.Context, c *operator.Client, j catalog.Job, s status.Status) (table [][]Cell, note string, _ error) {
 	listing := timeline.Listing{Job: j.Spec.Name, Query: history.Query{Limit: historyRows}, Merge: j.Spec.FinishWithin > 0}
-	rows, err := timeline.Rows(listing.Entries(ctx, c), operator.Zone(j))
+	rows, err := timeline.Rows(markDied(listing.Entries(ctx, c), j, s), operator.Zone(j))
 	if err != nil {
 		return nil, "", err
 	}
@@ -153,6 +155,37 @@ func readHistory(ctx context.Context, c *operator.Client, j catalog.Job) (table 
 		return table, "Older entries are omitted. To list them all, run the history command with --limit 0.", nil
 	}
 	return table, c.DescribeRetention(), nil
+}
+
+// markDied marks the runs that the strip shows as dead, and the runs without an end whose lock another run took over.
+func markDied(entries iter.Seq2[timeline.Entry, error], j catalog.Job, s status.Status) iter.Seq2[timeline.Entry, error] {
+	return func(yield func(timeline.Entry, error) bool) {
+		var all []timeline.Entry
+		for e, err := range entries {
+			if err != nil {
+				yield(e, err)
+				return
+			}
+			all = append(all, e)
+		}
+
+		for _, e := range all {
+			run, isRun := runOf(e.Detail)
+			takesOver := func(other timeline.Entry) bool { return tookOver(other.Detail, run) }
+			if isRun && (hasDied(run, j, s) || slices.ContainsFunc(all, takesOver)) {
+				e.MarkDied()
+			}
+			if !yield(e, nil) {
+				return
+			}
+		}
+	}
+}
+
+// tookOver reports whether an event records the takeover of a run's lock.
+func tookOver(d events.Detail, run events.RunEnded) bool {
+	takeover, is := d.(events.LockTakenOver)
+	return is && takeover.FormerToken == run.Token && takeover.FormerRequestID == run.RequestID
 }
 
 func cellOf(c show.Cell) Cell {

@@ -28,7 +28,7 @@ func ticksOf(j catalog.Job, s status.Status, recent recentRuns, now time.Time) [
 		if hasDied(run, j, s) {
 			run.Outcome = died
 		}
-		strip.AddRun(run)
+		strip.Record(webui.TickOf(run), run.Outcome)
 	}
 
 	var running []webui.Tick
@@ -76,6 +76,11 @@ func hasDied(run events.RunEnded, j catalog.Job, s status.Status) bool {
 	switch {
 	case run.Outcome != noResult:
 		return false
+	case run.Partition != nil: // each partition has its own lock and tokens
+		return slices.ContainsFunc(s.Partitions, func(p control.Partition) bool {
+			holds := p.Index == *run.Partition && p.State.Held() && p.State.Token == run.Token
+			return holds && p.Status == control.PartitionFailed
+		})
 	case run.Token >= s.Token:
 		return run.Token == s.Token && holderDied(s)
 	case j.Tickless: // the lock does not show which of its earlier runs completed

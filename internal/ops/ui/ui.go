@@ -53,7 +53,7 @@ func New(c Config) *Server {
 // the secret, because browsers send a cookie to every port of a host.
 func (s *Server) Handler() (_ http.Handler, path string) {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /watch", s.serveStream)
+	mux.HandleFunc("GET /watch", webui.Stream(s.serveStream))
 	mux.HandleFunc("GET /job", s.serveJob)
 	secret := rand.Text()
 	pages := http.StripPrefix("/"+secret, webui.Handler(mux, webui.DeployedPage))
@@ -68,13 +68,12 @@ func (s *Server) Handler() (_ http.Handler, path string) {
 }
 
 // serveStream sends the last reading, and then each new one. A hidden tab closes its stream.
-func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
-	send := webui.Stream(w)
+func (s *Server) serveStream(r *http.Request, send webui.Send) {
 	var sent *reading
 	for {
 		if last := s.latest(); last != sent {
-			if send(last.view()) != nil {
-				return // the viewer is gone
+			if send("", last.view()) != nil {
+				return
 			}
 			sent = last
 		}

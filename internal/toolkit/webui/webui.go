@@ -5,8 +5,6 @@ package webui
 import (
 	"crypto/sha256"
 	"embed"
-	"encoding/json"
-	"fmt"
 	"io/fs"
 	"net/http"
 	"sync"
@@ -58,20 +56,3 @@ var version = sync.OnceValue(func() []byte {
 	}) // reading embedded files cannot fail
 	return sum.Sum(nil)[:8]
 })
-
-// Stream starts a stream of server-sent events. The send function fails if the viewer is gone.
-func Stream(w http.ResponseWriter) (send func(view any) error) {
-	w.Header().Set("Content-Type", "text/event-stream")
-	// The version lets an open tab reload after solotick is upgraded.
-	fmt.Fprintf(w, "retry: 1000\nevent: version\ndata: %x\n\n", version())
-	return func(view any) error {
-		data, err := json.Marshal(view)
-		if err != nil {
-			return err
-		}
-		if _, err := fmt.Fprintf(w, "data: %s\n\n", data); err != nil {
-			return err
-		}
-		return http.NewResponseController(w).Flush()
-	}
-}

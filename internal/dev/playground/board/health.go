@@ -2,6 +2,7 @@ package board
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events/history"
@@ -87,8 +88,26 @@ func (j *JobView) noteUnrecorded(r *Run) {
 	}
 }
 
-func (j *JobView) health() Health {
+// health returns a job's health. The mutex must be held.
+func (b *Board) health(j *JobView) Health {
 	r := j.shown
+	partitionDied := func(p control.Partition) bool { return b.holderDied(p.State) }
+	if b.holderDied(r.Lock) || slices.ContainsFunc(r.Lock.Partitions, partitionDied) {
+		r = r.WithDeadHolder()
+	}
+
 	r.Failure = cmp.Or(r.Failure, j.unrecorded)
 	return webui.HealthOf(r.Level(), r)
+}
+
+// holderDied reports whether a real run has failed without releasing a lock. The lock item shows that only after
+// missed heartbeats. The mutex must be held.
+func (b *Board) holderDied(s control.State) bool {
+	p := b.findProcess(func(p *process) bool { return p.logStream == s.Holder })
+	if !s.Held() || p == nil || p.Simulated {
+		return false
+	}
+
+	run := b.lastRun(func(r *Run) bool { return r.Environment == p.ID })
+	return run != nil && run.Ended != 0 && run.Badge.Kind == "failed"
 }

@@ -252,7 +252,7 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 		if r.Simulated {
 			j.Last.Why = strings.TrimSpace("Simulated tick: " + b.dueTime(r) + ". " + r.Why)
 		}
-		j.strip.Record(tickOf(r), r.Outcome)
+		j.record(tickOf(r), r.Outcome)
 		j.noteUnrecorded(r)
 		j.Missed = j.Last
 		if r.Done() || r.Outcome == string(singleton.Continued) {

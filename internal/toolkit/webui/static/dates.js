@@ -17,13 +17,14 @@ export function dates(job) {
   const from = field(0);
   const to = field(1);
   const stop = element("button", { type: "button", data: { do: "stop" } }, "Stop");
-  stop.addEventListener("click", () => act({ do: "stop", job }));
+  stop.addEventListener("click", () => act(stop, { do: "stop", job }));
+  const simulate = element("button", { className: "primary", data: { do: "dates" } }, "Simulate");
   const form = element("form", {},
     element("label", {}, "from ", from), element("label", {}, "to ", to),
-    element("button", { className: "primary", data: { do: "dates" } }, "Simulate"), stop);
+    simulate, stop);
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    act({ do: "dates", job, from: from.value, to: to.value });
+    act(simulate, { do: "dates", job, from: from.value, to: to.value });
   });
   return element("details", { className: "dates" },
     element("summary", { title: "Runs each tick in a date range, in order." }, "Dates"), form);

@@ -6,9 +6,10 @@ import { act, button } from "./actions.js";
 import { Progress } from "./long.js";
 import { dates } from "./dates.js";
 import { Row } from "./row.js";
+import { Ticks, tickName } from "./ticks.js";
 import { Timeline } from "./timeline.js";
 
-/** @import { Environment, JobState, Run } from "./view.js" */
+/** @import { Environment, JobState, Run, Tick } from "./view.js" */
 
 const maxRuns = 20; // runs listed in the run panel
 const briefRun = 1500; // ms; a shorter run does not show the timeline, which would only flash
@@ -38,12 +39,17 @@ export class Job extends Row {
     this.ends = part("", "dd");
     this.done = part("", "dd");
     /** @type {(text: string, what: string, title: string) => HTMLElement} */
-    const actionButton = (text, what, title) => button(element("button", { title, data: { do: what } }, text), () => act({ do: what, job: name }));
+    const actionButton = (text, what, title) => button(element("button", { title, data: { do: what } }, text), (node) => act(node, { do: what, job: name }));
     this.runNow = actionButton("Run now", "deliver", "Delivers a tick that is due now.");
     this.deliverTwice = actionButton("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.");
     this.nextTick = actionButton("Next tick", "next", "Simulates the next scheduled tick as if it were due now.");
-    this.pause = button(element("button", { data: { do: "pause" } }, "Pause"), () => act({ do: this.state?.paused ? "resume" : "pause", job: name }));
+    this.pause = button(element("button", { data: { do: "pause" } }, "Pause"), (node) => act(node, { do: this.state?.paused ? "resume" : "pause", job: name }));
     this.timeline = new Timeline(name);
+    this.omitted = part("omitted");
+    this.simulated = new Ticks();
+    this.simulated.list.ariaLabel = "Simulated ticks, newest first";
+    this.omittedSimulated = part("omitted");
+    this.simulation = element("div", { className: "simulated" }, element("h3", {}, "Simulated ticks"), this.simulated.list, this.omittedSimulated);
     this.lock = element("div", { className: "lock" },
       this.headline,
       element("div", { className: "lease", ariaHidden: "true" }, this.left),
@@ -61,7 +67,7 @@ export class Job extends Row {
         element("div", { className: "panel" }, this.due, this.progress.root, this.cursor,
           element("div", { className: "buttons" }, this.pause, this.nextTick, dates(name)),
           this.lock),
-        element("div", { className: "activity" }, this.timeline.root, this.ticks.list)));
+        element("div", { className: "activity" }, this.timeline.root, this.ticks.list, this.omitted, this.simulation)));
     this.setOpen(document.body.classList.contains("proving"));
   }
 
@@ -114,7 +120,7 @@ export class Job extends Row {
     const { holder, last } = state;
     const lastRun = last && this.runs.get(last.run);
     const took = lastRun?.invoked ? `, took ${duration(lastRun.ended - lastRun.invoked)}` : "";
-    this.drawTimes(now, runs.find(({ ended }) => !ended)?.began ?? 0, took);
+    this.drawTimes(now, runs.find(({ ended }) => !ended)?.began ?? 0, lastRun?.played ? " (simulated)" : took);
     write(this.since, holder ? span(now - holder.since) : "–");
     const debugged = this.environments.some(({ held }) => held);
     let left = 0; // ms until the lease expires
@@ -129,8 +135,7 @@ export class Job extends Row {
     this.changed = false;
     this.renderSummary(state);
     this.timeline.render();
-    const kept = new Set([...this.runs.values()].map(({ name }) => name)); // the runs that the panel can open
-    this.ticks.render(state, ({ run }) => (kept.has(run) ? run : ""), this.open);
+    this.renderTicks(state);
     const health = this.health();
     this.progress.render(state);
     write(this.headline, this.holderText(state));
@@ -154,6 +159,24 @@ export class Job extends Row {
     write(this.cursor, state.cursor ? `The next run resumes from ${state.cursor}` : "");
     this.due.classList.toggle("inactive", Boolean(state.trouble));
     write(this.due, whenDue(state));
+  }
+
+  /** renderTicks shows the real ticks, and below them the simulated ticks, which say nothing about the job's health.
+   * @param {JobState} state */
+  renderTicks(state) {
+    const kept = new Set([...this.runs.values()].map(({ name }) => name)); // the runs that the panel can open
+    /** @param {Tick} tick */
+    const partOf = (tick) => (kept.has(tick.run) ? tick.run : tickName(tick));
+    const { ticks = [], simulated = [] } = state;
+    this.ticks.render(state, partOf, this.open);
+    this.simulated.render({ ...state, ticks: simulated }, partOf, this.open);
+    this.simulation.hidden = !this.open || !simulated.length;
+
+    const where = state.log ? ` Earlier results are in ${state.log}` : "";
+    /** @param {Tick[]} listed */
+    const note = (listed) => `Only the last ${listed.length} ticks are listed.${where}`;
+    write(this.omitted, this.open && state.omitsTicks ? note(ticks) : "");
+    write(this.omittedSimulated, state.omitsSimulated ? note(simulated) : "");
   }
 
   /** @param {JobState} state */

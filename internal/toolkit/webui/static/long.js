@@ -1,6 +1,7 @@
 // The progress of a tick that spans several invocations or partitions.
 import { element, write } from "./dom.js";
-import { ago, dateTime, span } from "./format.js";
+import { dateTime, span } from "./format.js";
+import { when } from "./row.js";
 
 /** @import { JobState } from "./view.js" */
 
@@ -40,7 +41,7 @@ export class Progress {
     write(this.title, `Tick ${dateTime(chain.tick, timeZone)}: ${chain.status}`);
     write(this.facts, [
       `${chain.invocations} ${chain.invocations === 1 ? "invocation" : "invocations"}`,
-      chain.checkpointed && `checkpoint ${ago(now - chain.checkpointed)}`,
+      chain.checkpointed && `checkpoint ${when(chain.checkpointed, now)}`,
       chain.nextAttempt > now && `next attempt in ${span(chain.nextAttempt - now)}`,
       chain.deadline > now && `${span(chain.deadline - now)} left`,
     ].filter(Boolean).join(" · "));

@@ -1,6 +1,6 @@
 // A job's row in the list, with its health, recent ticks, last run and next tick.
 import { element, write } from "./dom.js";
-import { ago, endText, span } from "./format.js";
+import { ago, clock, endText, span } from "./format.js";
 import { link } from "./fragment.js";
 import { Ticks } from "./ticks.js";
 
@@ -8,6 +8,13 @@ import { Ticks } from "./ticks.js";
 
 /** @type {Health} */
 const unknown = { kind: "other", sign: "○", text: "unknown", rank: 0, why: "" };
+
+const isOutOfDate = () => document.body.classList.contains("lost");
+
+/** when formats a past time as an age. An age stops advancing while the page is out of date, so it then shows the clock.
+ * @param {number} time
+ * @param {number} now */
+export const when = (time, now) => (isOutOfDate() ? `at ${clock(time, Date.now())}` : ago(now - time));
 
 /** Row has the parts that local and deployed jobs share. A subclass decides when to render them. */
 export class Row {
@@ -55,9 +62,10 @@ export class Row {
   drawTimes(now, running, took = "") {
     if (!this.state) return;
     const { last } = this.state;
-    write(this.next, running ? `running for ${span(now - running)}` : nextText(this.state, now));
-    this.next.classList.toggle("running", Boolean(running));
-    if (last) write(this.last, `${endText(last.look)} ${ago(now - last.at)}${took}`);
+    const next = running ? `running for ${span(now - running)}` : nextText(this.state, now);
+    write(this.next, isOutOfDate() ? "out of date" : next);
+    this.next.classList.toggle("running", Boolean(running) && !isOutOfDate());
+    if (last) write(this.last, `${endText(last.look)} ${when(last.at, now)}${took}`);
   }
 }
 

@@ -1,26 +1,29 @@
 // The run panel shows a run's outcome, error, live log and event. The URL fragment selects the run.
 import { element, write } from "./dom.js";
 import { act, button } from "./actions.js";
-import { clock, endText, moment, duration } from "./format.js";
-import { deselect, link, selected } from "./fragment.js";
+import { clock, endText, moment, duration, quoted } from "./format.js";
+import { link, selected } from "./fragment.js";
+import { Panel } from "./panel.js";
+import { lookOf, tickName } from "./ticks.js";
 
 /** @import { Job } from "./job.js" */
-/** @import { LogLine, Run, RunDetails } from "./view.js" */
+/** @import { JobState, LogLine, Run, RunDetails, Tick } from "./view.js" */
 
 const pollDelay = 400; // ms between polls of a run in progress
 const pollsAfterEnd = 3; // a process may log after the end of its run
 
-export class RunPanel {
+export class RunPanel extends Panel {
   /** @param {HTMLElement} root
-   * @param {(name: string) => Job | undefined} jobOf */
-  constructor(root, jobOf) {
-    this.root = root;
-    this.jobOf = jobOf;
+   * @param {Map<string, Job>} jobs */
+  constructor(root, jobs) {
+    super(root, "run");
+    this.jobs = jobs;
     this.name = ""; // job name
-    this.wanted = ""; // run name; empty follows the newest run
+    this.wanted = ""; // name of a run or tick; empty follows the newest run
     /** @type {Run | undefined} */
     this.run = undefined; // the selected run
     this.shown = 0; // ID of the displayed run
+    this.summarized = ""; // identifies what the panel shows instead of a run
     this.loading = false;
     this.read = 0; // number of the last line that is shown
     this.left = pollsAfterEnd;
@@ -29,15 +32,13 @@ export class RunPanel {
     /** @type {Element | null} */
     this.from = null; // the previously focused element
 
-    this.title = element("h2", { id: "run-title", tabIndex: -1 });
-    const close = element("button", { className: "close", ariaLabel: "Close the run", title: "Close (Esc)" }, "×");
-    close.addEventListener("click", () => this.close());
     this.others = element("ol", { className: "others", ariaLabel: "Runs of this job, newest first" });
     this.end = element("p", { className: "end", role: "status" });
     this.facts = element("p", { className: "facts" });
     this.again = button(element("button", { data: { do: "again" } }, "Run again"), () => this.repeat());
     this.meaning = element("span", { className: "meaning", id: "run-again" });
     this.again.setAttribute("aria-describedby", this.meaning.id);
+    this.buttons = element("p", { className: "buttons" }, this.again, this.meaning);
     this.message = element("p", { className: "message" });
     this.stack = element("pre", { tabIndex: 0, ariaLabel: "Stack" });
     this.error = element("section", { className: "error", ariaLabel: "Error" }, this.message, this.stack);
@@ -45,18 +46,12 @@ export class RunPanel {
     this.gap = element("li", { className: "gap" });
     this.nothing = element("p", { className: "nothing" });
     this.event = element("pre", { tabIndex: 0, ariaLabel: "Event" });
+    this.eventSection = element("details", {}, element("summary", {}, "Event"), this.event);
     this.file = element("code");
     this.where = element("p", { className: "where" }, "Full log: ", this.file);
-    root.append(element("header", {}, this.title, close), this.others, this.end, this.facts,
-      element("p", { className: "buttons" }, this.again, this.meaning), this.error, this.lines, this.nothing,
-      element("details", {}, element("summary", {}, "Event"), this.event), this.where);
-    root.addEventListener("keydown", ({ key }) => { if (key === "Escape") this.close(); });
-    addEventListener("hashchange", () => this.route());
-  }
-
-  close() {
-    deselect();
-    this.route();
+    root.append(element("header", {}, this.title, this.closeButton), this.others, this.end, this.facts,
+      this.buttons, this.error, this.lines, this.nothing,
+      this.eventSection, this.where);
   }
 
   /** route opens the run that the URL fragment selects. */
@@ -75,38 +70,78 @@ export class RunPanel {
     }
   }
 
-  /** clear forces a reload of the run after solotick up restarts. */
-  clear() { this.shown = 0; }
+  /** clear forgets the run after a lost connection. After a restart, another run can have its ID. */
+  clear() { this.empty(); }
 
   /** update refreshes the run list and loads the selected run if it changed. */
   update() {
-    const job = this.jobOf(this.name);
-    this.root.hidden = !job;
-    document.body.classList.toggle("opened", Boolean(job));
-    this.run = undefined;
-    if (!job) {
-      this.shown = 0;
-      return;
-    }
-    const runs = [...job.runs.values()].reverse();
-    this.run = runs.find(({ name }) => name === this.wanted) ?? runs[0];
-    write(this.title, job.name);
+    const job = this.jobs.get(this.name);
+    this.root.hidden = !this.name;
+    document.body.classList.toggle("opened", Boolean(this.name));
+    write(this.title, this.name);
+
+    const runs = [...job?.runs.values() ?? []].reverse();
+    this.run = this.wanted ? runs.find(({ name }) => name === this.wanted) : runs[0];
+    this.others.hidden = !job;
     this.list(runs, this.run);
-    if (!this.run) this.empty("No runs yet.");
+    if (!this.run) this.summarize(job?.state);
     else if (this.run.id !== this.shown && !this.loading) this.load(this.run.id);
+  }
+
+  /** summarize shows what is known if the selected run is not in memory. It never shows another run instead.
+   * @param {JobState} [state] */
+  summarize(state) {
+    const { wanted } = this;
+    const ticks = [...state?.ticks ?? [], ...state?.simulated ?? []];
+    const tick = wanted ? ticks.find((t) => t.run === wanted || tickName(t) === wanted) : undefined;
+    const content = JSON.stringify([this.name, wanted, tick, state?.log, this.jobs.size]);
+    if (content === this.summarized) return; // keeps the user's selection of text
+
+    if (!state) this.empty(this.jobs.size ? "No job has this name." : "");
+    else if (!wanted) this.empty("No runs yet.");
+    else if (tick) this.showTick(tick, state);
+    else if (/^(tick|simulated)-/.test(wanted)) this.empty("This tick is no longer listed.");
+    else {
+      this.empty(`Run ${wanted} is no longer available. This page keeps only the newest runs since solotick up started.`);
+      this.showLogFile(wanted);
+    }
+    this.summarized = content;
+  }
+
+  /** @param {Tick} tick
+   * @param {JobState} state */
+  showTick(tick, { timeZone }) {
+    const { time, played, why, run, error = "" } = tick;
+    const look = lookOf(tick);
+    this.empty("No event or log of this tick is in memory.");
+    this.end.dataset.end = look.kind;
+    write(this.end, endText(look));
+    write(this.facts, [`${played ? "simulated " : ""}tick ${moment(time, timeZone)}`, run && `run ${run}`, why !== error && why].filter(Boolean).join(" · "));
+    this.error.hidden = !error;
+    this.stack.hidden = true;
+    write(this.message, error);
+    this.showLogFile(run);
+  }
+
+  /** showLogFile says where the job's log is.
+   * @param {string} [run] the name of the run to search for */
+  showLogFile(run) {
+    const log = this.jobs.get(this.name)?.state?.log ?? "";
+    this.where.hidden = !log;
+    write(this.file, run ? `grep ${quoted(run)} ${quoted(log)}` : log);
   }
 
   /** empty resets the panel.
    * @param {string} [why] placeholder text */
   empty(why = "") {
     this.shown = 0;
+    this.summarized = "";
     this.read = 0;
     this.left = pollsAfterEnd;
     this.lines.replaceChildren();
-    for (const part of [this.error, this.where]) part.hidden = true;
+    for (const part of [this.buttons, this.error, this.eventSection, this.where]) part.hidden = true;
     for (const part of [this.end, this.facts, this.meaning, this.event]) write(part, "");
     write(this.nothing, why);
-    this.again.ariaDisabled = "true";
   }
 
   /** list renders a link to each run.
@@ -165,7 +200,7 @@ export class RunPanel {
 
   /** @param {RunDetails} details */
   show({ run, event, cut, forgot, fault, lines, from, to }) {
-    const job = this.jobOf(this.name);
+    const job = this.jobs.get(this.name);
     const state = job?.state;
     const begin = run.invoked || run.began;
     this.end.dataset.end = run.look.kind;
@@ -173,7 +208,7 @@ export class RunPanel {
     write(this.end, run.ended ? `${endText(run.look)} after ${duration(run.ended - begin)}` : progress);
     const process = job?.environments.find(({ id }) => id === run.environment);
     write(this.facts, [
-      run.tick && `tick ${moment(run.tick, state?.timeZone)}`,
+      run.tick && `${run.played ? "simulated " : ""}tick ${moment(run.tick, state?.timeZone)}`,
       run.since && `since ${moment(run.since, state?.timeZone)}`,
       `run ${run.name}`,
       run.partition !== undefined && `partition ${run.partition}`,
@@ -181,6 +216,8 @@ export class RunPanel {
       process && `process ${process.number}`,
       run.why && run.why !== fault?.message && run.why,
     ].filter(Boolean).join(" · "));
+    this.buttons.hidden = false;
+    this.eventSection.hidden = false;
     this.again.ariaDisabled = String(!run.invoked || forgot);
     write(this.meaning, repeatText(run, state?.done ?? 0));
     this.error.hidden = !fault;
@@ -191,8 +228,7 @@ export class RunPanel {
     this.add(lines, from, to, begin);
     const noOutput = !this.read && run.ended ? "No log output." : "";
     write(this.nothing, forgot ? "The event and log are no longer in memory." : noOutput);
-    this.where.hidden = !state?.log;
-    write(this.file, `grep ${run.name} ${quoted(state?.log ?? "")}`);
+    this.showLogFile(run.name);
   }
 
   /** add appends log lines and marks the omitted range [from, to).
@@ -214,8 +250,9 @@ export class RunPanel {
     if (atEnd && lines.length) list.scrollTop = list.scrollHeight;
   }
 
+  /** repeat runs the displayed run again, even if a newer run is still loading. */
   async repeat() {
-    if (this.run && await act({ do: "again", run: this.run.id })) location.hash = link(this.name); // follow the new run
+    if (await act(this.again, { do: "again", run: this.shown })) location.hash = link(this.name); // follow the new run
   }
 }
 
@@ -250,7 +287,3 @@ function pretty(text) {
     return text;
   }
 }
-
-/** quoted quotes a path for the shell.
- * @param {string} path */
-const quoted = (path) => (/^[\w./@%+:,-]*$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`);

@@ -7,8 +7,12 @@ import { link } from "./fragment.js";
 
 const stripLength = 20;
 
+/** tickName identifies a local job's tick in a link, if its run is no longer in memory.
+ * @param {Tick} tick */
+export const tickName = ({ time, played }) => `${played ? "simulated" : "tick"}-${time}`;
+
 /** @param {Tick} tick */
-const lookOf = ({ look, incomplete }) => (incomplete ? { kind: /** @type {const} */ ("warning"), sign: "!", text: "incomplete" } : look);
+export const lookOf = ({ look, incomplete }) => (incomplete ? { kind: /** @type {const} */ ("warning"), sign: "!", text: "incomplete" } : look);
 
 export class Ticks {
   constructor() {
@@ -19,7 +23,7 @@ export class Ticks {
 
   /** render replaces the ticks only if they have changed, so that a link keeps the focus.
    * @param {RowState} state
-   * @param {(tick: Tick) => string} partOf returns what the panel shows for a tick, or "" if it has no link
+   * @param {(tick: Tick) => string} partOf returns what the panel shows for a tick
    * @param {boolean} listed whether the list is visible */
   render({ name, ticks = [], timeZone }, partOf, listed) {
     const items = ticks.map((tick) => ({ ...tick, look: lookOf(tick), run: partOf(tick) }));
@@ -29,7 +33,7 @@ export class Ticks {
 
     /** @type {(tick: Tick, properties: object, ...children: (Node | string)[]) => HTMLElement} */
     const tickLink = ({ time, look, why, run }, properties, ...children) => element("a", {
-      title: `Tick ${moment(time, timeZone)}: ${look.text}. ${why}`.trim(), data: { end: look.kind }, ...(run ? { href: link(name, run) } : {}), ...properties,
+      title: `Tick ${moment(time, timeZone)}: ${look.text}. ${why}`.trim(), data: { end: look.kind }, href: link(name, run), ...properties,
     }, ...children);
     const newest = items.slice(0, stripLength);
     const counts = [...Map.groupBy(newest, ({ look }) => look.text)].map(([text, all]) => `${all.length} ${text}`);
@@ -39,6 +43,6 @@ export class Ticks {
       ...newest.reverse().map((tick) => tickLink(tick, { tabIndex: -1 }, ["done", ""].includes(tick.look.kind) ? "" : tick.look.sign)));
     this.list.hidden = !listed || !items.length;
     this.list.replaceChildren(...(listed ? items : []).map((tick) => element("li", {}, tickLink(tick, {},
-      element("time", { dateTime: new Date(tick.time).toISOString() }, dateTime(tick.time, timeZone)), ` ${endText(tick.look)}${tick.played ? " (simulated)" : ""}`))));
+      element("time", { dateTime: new Date(tick.time).toISOString() }, dateTime(tick.time, timeZone)), ` ${endText(tick.look)}`))));
   }
 }

@@ -238,7 +238,7 @@ class ProcessHeader {
     /** @type {Environment | undefined} */
     this.state = undefined; // until the first update
     /** @type {(text: string, what: () => string) => HTMLElement} */
-    const actionButton = (text, what) => button(element("button", { data: { do: text.toLowerCase() } }, text), () => act({ do: what(), environment: id }));
+    const actionButton = (text, what) => button(element("button", { data: { do: text.toLowerCase() } }, text), (node) => act(node, { do: what(), environment: id }));
     this.name = element("span", { className: "name" });
     this.freeze = actionButton("Freeze", () => (this.state?.frozen ? "thaw" : "freeze"));
     this.cut = actionButton("Disconnect", () => (this.state?.cut ? "reconnect" : "cut"));
