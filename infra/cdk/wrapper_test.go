@@ -232,7 +232,7 @@ func TestConstructBuildsWrapper(t *testing.T) {
 }
 
 func TestDocumentedExampleMatchesSource(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/template.md")
+	manual, err := os.ReadFile("../../docs/languages.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +244,7 @@ func TestDocumentedExampleMatchesSource(t *testing.T) {
 	}
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
 	if !found || !strings.Contains(words(string(example)), words(code)) {
-		t.Errorf("docs/template.md has an example that is not in example_test.go:\n%s", code)
+		t.Errorf("docs/languages.md has an example that is not in example_test.go:\n%s", code)
 	}
 }
 
