@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync/atomic"
 	"testing"
 
@@ -50,7 +51,7 @@ func TestListeningWithCommandDoesNotHideTakenAddress(t *testing.T) {
 	o.Functions[0].Env["SHOP_URL"] = taken.URL
 	o.Functions[0].Env["MAIL_URL"] = free.URL
 	o.With = []string{"echo started; sleep 0.3; exit 3"}
-	o.WithOut = listenOnWrite{t, free.Listener.Addr().String()}
+	o.WithOut = listenOnWrite{t, free.Listener.Addr().(*net.TCPAddr).Port}
 	p, _ := mustOpen(t, o)
 
 	if err := p.awaitWith(); !errors.Is(err, ErrWithFailed) {
@@ -60,12 +61,12 @@ func TestListeningWithCommandDoesNotHideTakenAddress(t *testing.T) {
 
 // listenOnWrite acts as a mock that listens as soon as a command prints a line.
 type listenOnWrite struct {
-	t       *testing.T
-	address string
+	t    *testing.T
+	port int
 }
 
 func (l listenOnWrite) Write(line []byte) (int, error) {
-	listener, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", l.address)
+	listener, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", "127.0.0.1:"+strconv.Itoa(l.port))
 	if err != nil {
 		return 0, err
 	}

@@ -158,6 +158,9 @@ func opensPort(call *ast.CallExpr) bool {
 
 func onLoopback(args []ast.Expr) bool {
 	for _, arg := range args {
+		if sum, ok := arg.(*ast.BinaryExpr); ok { // a literal host, followed by a port
+			arg = sum.X
+		}
 		if text, ok := arg.(*ast.BasicLit); ok && text.Kind == token.STRING {
 			if address, err := strconv.Unquote(text.Value); err == nil && strings.HasPrefix(address, "127.0.0.1:") {
 				return true
