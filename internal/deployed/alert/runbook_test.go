@@ -32,7 +32,8 @@ func TestEveryAlertLinksToItsSection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var sections, topics []string
+	var sections []string
+	topics := []string{unrecordedTopic}
 	for _, m := range regexp.MustCompile(`(?m)^## Alert: (.+)$`).FindAllStringSubmatch(string(page), -1) {
 		sections = append(sections, m[1])
 	}

@@ -12,6 +12,9 @@ import (
 	"github.com/solotick/solotick/internal/shell"
 )
 
+// unrecordedTopic is like [kind.topic]. The notice has no kind, because it is about all jobs.
+const unrecordedTopic = "ticks without a record"
+
 // Unrecorded is one job's part of the notice that follows an outage of the observer.
 type Unrecorded struct {
 	Job         overdue.JobEntry
@@ -34,7 +37,7 @@ func (t Topic) describeUnrecorded(batch []Record, escape func(string) string) (t
 	var b strings.Builder
 	fmt.Fprintf(&b, "The observer checked no job from %s to %s, and no completion is recorded for the ticks below. ", formatTime(first.From), formatTime(first.Until))
 	b.WriteString("They may have run, so they are not listed as unfinished work. Keep this notice until you have checked them.\n\n")
-	fmt.Fprintf(&b, "%sRunbook: %s#alert-ticks-without-a-record\n\n", t.account, onCallPage)
+	fmt.Fprintf(&b, "%sRunbook: %s\n\n", t.account, runbookOf(unrecordedTopic))
 
 	for i, r := range batch {
 		if b.Len() > maxListed-maxLine {

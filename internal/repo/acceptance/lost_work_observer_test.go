@@ -37,6 +37,7 @@ func TestOneNoticeNamesTicksWithoutRecord(t *testing.T) {
 
 		text := s.WantMessages(unrecordedSubject)
 		wantTexts(s, text, "export: 2 ticks: 2000-01-04T04:25:00Z to 2000-01-04T05:25:00Z", "prices: 1 tick: 2000-01-04T04:23:00Z", "aws logs tail /aws/lambda/export")
+		wantTexts(s, text, "operations.md#alert-ticks-without-a-record")
 		if strings.Contains(text, "nightly") || strings.Contains(text, "usage") || runLine.MatchString(text) {
 			s.Errorf("the notice names a job that lost nothing, or has a rerun:\n%s", text)
 		}

@@ -98,18 +98,20 @@ func TestTickThatEditMayHaveRemovedIsNotListed(t *testing.T) {
 	})
 }
 
-// The operator runs every command of every alert, at random times, and then every command of why.
+// The operator runs every command of every alert, at random times, and then every command of why. In a third of
+// the cases, the operator reads only why.
 func TestOperatorRecoversFromRandomTriggerOutages(t *testing.T) {
 	first := seed.First(t)
 	for i := range seed.Cases(t, 60) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
-			simulate(t, func(s *simulation.Installation) { playTriggerOutages(s, rand.New(rand.NewPCG(first, uint64(i)))) })
+			random := rand.New(rand.NewPCG(first, uint64(i)))
+			simulate(t, func(s *simulation.Installation) { playTriggerOutages(s, random, i%3 > 0) })
 		})
 	}
 }
 
-func playTriggerOutages(s *simulation.Installation, random *rand.Rand) {
+func playTriggerOutages(s *simulation.Installation, random *rand.Rand, readsAlerts bool) {
 	schedules := []string{simulation.Hourly, "cron(17 * * * ? *)", "cron(3/20 * * * ? *)", "cron(8,28 * * * ? *)"}
 	f := s.Deploy(&simulation.Function{Name: "report", Schedule: schedules[random.IntN(len(schedules))], Scheduler: random.IntN(2) == 0})
 	passUpTo := func(minutes int) { s.Pass(time.Duration(1+random.IntN(minutes)) * time.Minute) }
@@ -133,13 +135,13 @@ func playTriggerOutages(s *simulation.Installation, random *rand.Rand) {
 		}
 
 		passUpTo(120)
-		if random.IntN(2) == 0 {
+		if readsAlerts && random.IntN(2) == 0 {
 			followAlerts()
 		}
 	}
 
 	s.Pass(3 * time.Hour)
-	if readsAlerts := random.IntN(3) > 0; readsAlerts {
+	if readsAlerts {
 		followAlerts()
 	}
 	followWhyUntilDone(s, "report")
