@@ -47,7 +47,7 @@ func TestTriggerChangesPageOnlyIfNeeded(t *testing.T) {
 		{name: "first trigger next to one without a lock", run: func(p *pager) {
 			p.Deploy(&simulation.Function{Name: "api"})
 			p.Account.Edit(func() { p.Account.Rule("warm", simulation.Nightly, "api", `{"warm":true}`) })
-			p.expect(25)
+			p.expect(25, "trigger bypassed") // for the rule warm
 			p.addRule("first", simulation.Nightly, "api", "ENABLED")
 			p.expect(45)
 		}},
