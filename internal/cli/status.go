@@ -19,7 +19,8 @@ number of dead letters. Specify a single job to see full details.
 
 In a terminal, the table shows each job's health, with the worst jobs first.
 With --check, the exit code is 1 if a job is blocked, overdue, failing,
-disabled, missed, incomplete, bypassed or unknown. See docs/concepts.md#health.
+disabled, waiting, unpaused, missed, incomplete, bypassed or unknown. See
+docs/concepts.md#health.
 
 The state "silent" means that the holder has missed a heartbeat. The state
 "dead" means that the holder's lease has expired or the holder is known to have
