@@ -124,10 +124,12 @@ func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
 // ignoredLoopError returns the error of an unfinished loop if the handler has continued as after a finished loop.
 func (r workResult) ignoredLoopError(returned error) error {
 	loop := r.run.transactions.Loop()
-	if r.outcome != Failed || returned != nil || r.status != nil || loop.Finished || loop.Refused != nil {
-		return nil
+	claimsSuccess := returned == nil && r.status == nil
+	unfinished := !loop.Finished && loop.Refused == nil
+	if r.outcome == Failed && claimsSuccess && unfinished {
+		return loop.Failed
 	}
-	return loop.Failed
+	return nil
 }
 
 // ignored returns the record of a loop's error that the handler did not return. The prefix says what the handler did

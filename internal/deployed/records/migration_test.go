@@ -160,7 +160,7 @@ func TestReaderFindsTicksDuringMigration(t *testing.T) {
 			migrate := func(stack *middleware.Stack) error {
 				return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Migrate", func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
 					if get, isGet := in.Parameters.(*dynamodb.GetItemInput); isGet && reflect.DeepEqual(get.Key, m.store.key("export", sort)) {
-						once.Do(func() { must(t, m.check(stored)) })
+						once.Do(func() { must(t, m.check(stored)) }) //nolint:contextcheck // the observer is not part of this request
 					}
 					return next.HandleInitialize(ctx, in)
 				}), middleware.Before)

@@ -93,7 +93,7 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		cfg: cfg, upstream: &upstream{cfg.Client.Options()}, path: path, url: "http://" + listener.Addr().String() + path,
 		slots: make(chan struct{}, maxRequests),
 	}
-	s.pipe, err = openPipe(s.receive) //nolint:contextcheck // a line belongs to the run in progress
+	s.pipe, err = openPipe(s.receive)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("runapi: open a pipe: %w", err), listener.Close())
 	}

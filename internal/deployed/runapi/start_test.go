@@ -32,9 +32,9 @@ func (w *fixture) runDeployed(tick time.Time, handler func(ctx context.Context))
 	})
 }
 
-func (w *fixture) wantDeployed(want singleton.Outcome, tick time.Time, handler func(ctx context.Context)) {
+func (w *fixture) wantDeployed(want singleton.Outcome, tick time.Time, handler func()) {
 	w.Helper()
-	if res, err := w.runDeployed(tick, handler); err != nil || res.Outcome != want {
+	if res, err := w.runDeployed(tick, func(context.Context) { handler() }); err != nil || res.Outcome != want {
 		w.Errorf("got %s (%v), want %s", res.Outcome, err, want)
 	}
 }
@@ -56,25 +56,25 @@ func (w *fixture) stopWatching() {
 
 func TestGetRunAsksForStartUnlessOptional(t *testing.T) {
 	w := newFixture(t)
-	w.wantDeployed(singleton.NoStart, noon, func(context.Context) {
+	w.wantDeployed(singleton.NoStart, noon, func() {
 		w.want(http.StatusBadRequest, http.MethodGet, "/run", "", `"NoStart"`)
 		w.want(http.StatusBadRequest, http.MethodPost, "/commit", writeA, `"NoStart"`)
 	})
 
-	w.wantDeployed(singleton.Completed, noon.Add(time.Hour), func(context.Context) {
+	w.wantDeployed(singleton.Completed, noon.Add(time.Hour), func() {
 		w.want(http.StatusBadRequest, http.MethodGet, "/run?since=maybe", "", `invalid since \"maybe\"`)
 		w.want(http.StatusOK, http.MethodGet, "/run?since=optional", "", `"since":null`)
 		w.want(http.StatusOK, http.MethodGet, "/run?since=optional", "", `"start":"unknown"`)
 	})
 
-	w.wantDeployed(singleton.Completed, noon.Add(2*time.Hour), func(context.Context) {
+	w.wantDeployed(singleton.Completed, noon.Add(2*time.Hour), func() {
 		w.want(http.StatusOK, http.MethodGet, "/run", "", `"since":"2026-12-01T13:00:00Z"`)
 	})
 }
 
 func TestGetRunWithoutTickDoesNotAsk(t *testing.T) {
 	w := newFixture(t)
-	w.wantDeployed(singleton.Completed, time.Time{}, func(context.Context) {
+	w.wantDeployed(singleton.Completed, time.Time{}, func() {
 		w.want(http.StatusOK, http.MethodGet, "/run", "", `"since":null`)
 	})
 }
@@ -90,7 +90,7 @@ func TestNoticePrecedesWhateverFollowsIt(t *testing.T) {
 			w := newFixture(t)
 			w.stopWatching()
 
-			w.wantDeployed(singleton.NoStart, noon, func(context.Context) {
+			w.wantDeployed(singleton.NoStart, noon, func() {
 				w.writePipe(noStart)
 				if route != "" {
 					w.want(http.StatusBadRequest, http.MethodPost, route, body, `"NoStart"`)
@@ -106,10 +106,13 @@ func TestNoticePrecedesWhateverFollowsIt(t *testing.T) {
 
 func TestNoticeCancelsRunWithoutRequest(t *testing.T) {
 	w := newFixture(t)
-	w.wantDeployed(singleton.NoStart, noon, func(ctx context.Context) {
+	res, err := w.runDeployed(noon, func(ctx context.Context) {
 		w.writePipe(strings.Repeat(`{"Event": "AssumedStart"}`+"\n", 10_000) + noStart) // exceeds the pipe's buffer
 		<-ctx.Done()
 	})
+	if err != nil || res.Outcome != singleton.NoStart {
+		t.Errorf("got %s (%v), want %s", res.Outcome, err, singleton.NoStart)
+	}
 }
 
 func TestNoticeBetweenRunsEndsNoRun(t *testing.T) {
@@ -118,7 +121,7 @@ func TestNoticeBetweenRunsEndsNoRun(t *testing.T) {
 
 	w.writePipe(noStart)
 
-	w.wantDeployed(singleton.Completed, noon, func(context.Context) {})
+	w.wantDeployed(singleton.Completed, noon, func() {})
 }
 
 func TestUnexpectedNoticeFailsRun(t *testing.T) {

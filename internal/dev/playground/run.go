@@ -57,10 +57,10 @@ func Run(ctx context.Context, o Options) (err error) {
 
 	// failure returns why the playground has stopped by itself: a --with command or the external DynamoDB has failed.
 	failure := func() error {
-		if caller.Err() != nil {
-			return nil
+		if caller.Err() == nil {
+			return context.Cause(ctx)
 		}
-		return context.Cause(ctx)
+		return nil
 	}
 
 	p.start(p.expireItems)

@@ -93,7 +93,7 @@ func TestSecretVariableReachesNoReport(t *testing.T) {
 			test := func(s *simulation.Installation, f *simulation.Function) {
 				// The simulation has one environment, so the variable is set only while the function runs.
 				f.Work = func(ctx context.Context, run *singleton.Run) error {
-					s.Must(os.Setenv("DB_PASSWORD", secret))
+					s.Must(os.Setenv("DB_PASSWORD", secret)) //nolint:usetesting // it is unset after each invocation
 					return fail(ctx, run)
 				}
 				s.Invoked = func() { s.Must(os.Unsetenv("DB_PASSWORD")) }

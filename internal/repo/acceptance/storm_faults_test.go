@@ -115,7 +115,7 @@ func (w *storm) disrupt(ctx context.Context, job string, probability float64) er
 			process.Stall(d)
 		})
 	case w.chance(probability/4, "stops"):
-		w.Go(func() {
+		w.Go(func() { //nolint:contextcheck // the operator is not part of the run
 			w.operate("stop " + job + " --yes")
 			time.Sleep(time.Minute)
 			w.operate("resume " + job)

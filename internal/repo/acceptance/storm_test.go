@@ -152,7 +152,12 @@ func (w *storm) wantEachRowOnce(job string) {
 func TestStormOnStackNeedsNoRepair(t *testing.T) {
 	const long = 6 * time.Hour
 	specs := []job.Spec{
-		{Name: "commit"}, {Name: "pages"}, {Name: "items"}, {Name: "tokens"}, {Name: "due"}, {Name: "calendar"},
+		{Name: "commit"},
+		{Name: "pages"},
+		{Name: "items"},
+		{Name: "tokens"},
+		{Name: "due"},
+		{Name: "calendar"},
 		{Name: "items-long", FinishWithin: long},
 		{Name: "pages-parts", FinishWithin: long, Partitions: 2},
 		{Name: "items-parts", FinishWithin: long, Partitions: 2},

@@ -64,7 +64,7 @@ var exportItems = []string{"a", "b", "c", "d"}
 func tickAt(hour int) time.Time { return simulation.Night.Add(time.Duration(hour) * time.Hour) }
 
 // deploy creates the function. The function exportJob passes its items to handled.
-func (d deployed) deploy(s *simulation.Installation, handled func(item string)) *simulation.Function {
+func (d *deployed) deploy(s *simulation.Installation, handled func(item string)) *simulation.Function {
 	f := &simulation.Function{
 		Name: d.Name, Spec: d.Spec, Scheduler: d.Scheduler, Alias: d.Alias, Items: d.Items,
 		Fails: d.Fails, Crashes: d.Crashes, FailAt: d.Items / 2, Timeout: time.Duration(d.Timeout) * time.Second,

@@ -50,7 +50,7 @@ func (c copier) failedStep(w *singletontest.World) (last Step) {
 }
 
 func TestRunFindsEachMistakeAtItsStep(t *testing.T) {
-	interval := func(run *singleton.Run) time.Time { return runtest.Since(run) }
+	interval := runtest.Since
 	lastHour := func(run *singleton.Run) time.Time { return run.Tick.Add(-time.Hour) }
 	rowOnly := func(*singleton.Run) any { return nil }
 

@@ -26,6 +26,7 @@ func TestWaitingJobIsTriedOnceForEachTick(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inStack(t, c.fn, func(t *testing.T, s *stack) {
+				t.Helper()
 				s.needsStart.Store(true)
 				for i := range 3 {
 					s.invoke(scheduled(time.Duration(i) * 24 * time.Hour))
