@@ -20,7 +20,7 @@ func TestDisabledTriggerConfirmsNoTickOfReplacedSchedule(t *testing.T) {
 		s.Pass(12 * time.Minute)
 		s.Enable(f.Name)
 		s.Pass(30 * time.Minute)
-		s.Want(exitOK, "status export --check")
+		s.Want(exitFailed, "status export --check", "1 tick was missed: 2000-01-03T02:25:00Z") // of the new schedule
 	})
 }
 

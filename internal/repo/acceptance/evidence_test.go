@@ -57,7 +57,7 @@ func wantLostTicksListed(s *simulation.Installation, f *simulation.Function) {
 	s.Helper()
 	job, unexpected := listed(s), 0
 	for _, m := range job.Missed {
-		if !m.Expected {
+		if !m.Expected && m.Cause != "disabled" { // lostTicks omits those ticks
 			unexpected += m.Count
 		}
 	}

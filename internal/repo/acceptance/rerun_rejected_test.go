@@ -175,44 +175,43 @@ func TestRejectedRerunIsNotReportedAsFailure(t *testing.T) {
 	})
 }
 
-// why lists the items of the last completed run, but the retry cannot tell which of them a later retry has handled.
-func TestRetryWithoutRecordedItemsNamesTheirKeys(t *testing.T) {
-	retries := map[string]func(*mailing){
-		"crashed": func(m *mailing) {
-			m.Edit(func() {
-				m.function.Work = func(context.Context, *singleton.Run) error {
-					time.Sleep(time.Second) // its start reaches the history
-					return simulation.ErrKilled
-				}
-			})
-			m.Want(exitFailed, retryMailing)
-			m.Edit(func() { m.function.Work = m.work })
-		},
-		"events lost": func(m *mailing) {
-			m.setFaults(map[string]error{"b": errInvalidAddress, "d": errInvalidAddress})
-			m.Edit(func() { m.Copies = simulation.LoseEvents })
-			m.Want(exitFailed, retryMailing)
-			m.Pass(time.Minute)
-			m.Edit(func() { m.Copies = nil })
-			m.setFaults(nil)
-		},
-	}
-
-	for name, retry := range retries {
-		t.Run(name, func(t *testing.T) {
-			withMailing(t, func(m *mailing) {
-				retry(m)
-				m.PassTicks(m.function, 1)
-				m.Want(exitOK, "why mailing --at "+firstMailing, "--skipped")
-
-				out := m.Want(exitFailed, retryMailing, `"b"`, `"d"`, `"item skipped"`)
-				if strings.Contains(out.String(), "why mailing") {
-					m.Errorf("the retry points back to why:\n%s", out)
-				}
-				if want := map[string]int{"a": 1, "c": 1}; !maps.Equal(m.sent, want) {
-					m.Errorf("got the letters %v, want %v", m.sent, want)
-				}
-			})
+// why lists the items of the last completed run, but the retry cannot tell which of them a crashed retry has handled.
+func TestRetryAfterCrashedRetryNamesKeys(t *testing.T) {
+	withMailing(t, func(m *mailing) {
+		m.Edit(func() {
+			m.function.Work = func(context.Context, *singleton.Run) error {
+				time.Sleep(time.Second) // its start reaches the history
+				return simulation.ErrKilled
+			}
 		})
-	}
+		m.Want(exitFailed, retryMailing)
+		m.Edit(func() { m.function.Work = m.work })
+		m.PassTicks(m.function, 1)
+		m.Want(exitOK, "why mailing --at "+firstMailing, "--skipped")
+
+		out := m.Want(exitFailed, retryMailing, `"b"`, `"d"`, `"item skipped"`)
+		if strings.Contains(out.String(), "why mailing") {
+			m.Errorf("the retry points back to why:\n%s", out)
+		}
+		if want := map[string]int{"a": 1, "c": 1}; !maps.Equal(m.sent, want) {
+			m.Errorf("got the letters %v, want %v", m.sent, want)
+		}
+	})
+}
+
+func TestRetryWorksAfterEventsOfEarlierRetryAreLost(t *testing.T) {
+	withMailing(t, func(m *mailing) {
+		m.setFaults(map[string]error{"b": errInvalidAddress, "d": errInvalidAddress})
+		m.Edit(func() { m.Copies = simulation.LoseEvents })
+		m.Want(exitFailed, retryMailing)
+		m.Pass(time.Minute)
+		m.Edit(func() { m.Copies = nil })
+		m.setFaults(nil)
+		m.PassTicks(m.function, 1)
+
+		m.Want(exitOK, retryMailing)
+		if want := map[string]int{"a": 1, "b": 1, "c": 1, "d": 1}; !maps.Equal(m.sent, want) {
+			m.Errorf("got the letters %v, want %v", m.sent, want)
+		}
+	})
 }

@@ -119,8 +119,7 @@ func TestForcedRangeRunsMissedTicksOfEarlierSchedule(t *testing.T) {
 	})
 }
 
-// An alert keeps its command after the entry has expired.
-func TestForcedRangeRunsExpiredTicksOfEarlierSchedule(t *testing.T) {
+func TestForcedRangeRunsOldTicksOfEarlierSchedule(t *testing.T) {
 	slow.SkipIfShort(t)
 	weekly := &simulation.Function{Schedule: "cron(0 2 ? * MON *)"}
 	afterFirstTick(t, weekly, func(s *simulation.Installation, f *simulation.Function) {
@@ -129,7 +128,7 @@ func TestForcedRangeRunsExpiredTicksOfEarlierSchedule(t *testing.T) {
 		f.Fails = false
 		s.Reschedule(f, "cron(0 1 ? * MON *)")
 		s.PassTicks(f, 6)
-		s.Want(exitOK, "why export", "Nothing to do.")
+		s.Want(exitOK, "why export", "2 ticks were missed")
 		s.Want(exitOK, "run export --from 2000-01-10T02:00:00Z --to 2000-01-17T02:00:00Z --force", "2 ticks")
 		wantDoneOnce(s, f)
 	})

@@ -113,7 +113,7 @@ func TestWhyListsSkipsBeyondRecordedKeys(t *testing.T) {
 		f.BadItem = func(item int) bool { return item%2 == 0 }
 		s.PassTicks(f, 1)
 		for _, m := range s.TakeMessages() {
-			if strings.Contains(m.Text, "--skipped") {
+			if strings.Contains(runLine.FindString(m.Text), "--skipped") {
 				s.Errorf("the alert's command would leave 10 items:\n%s", m.Text)
 			}
 		}
