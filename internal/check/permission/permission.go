@@ -105,6 +105,11 @@ func For(p Parts) Policy {
 		},
 		{Why: "read which tick a job has completed", Action: []string{"dynamodb:GetItem"}, Resource: []string{p.Table}, Condition: leading(locks...)},
 		{
+			// One pattern keeps the policy small. Without Query, the role cannot list the history.
+			Why: "read schedule changes and closed ticks, which the jobs' health depends on", Action: []string{"dynamodb:GetItem"}, Resource: []string{p.Table},
+			Condition: leadingBy("ForAllValues:StringLike", []string{"RUN#*"}),
+		},
+		{
 			Why:    "test a transaction with a temporary second table",
 			Action: []string{"dynamodb:CreateTable", "dynamodb:DescribeTable", "dynamodb:DeleteTable", "dynamodb:UpdateItem"}, Resource: []string{p.Scratch},
 		},
@@ -137,6 +142,9 @@ func For(p Parts) Policy {
 func forContinuations(p Parts) []Statement {
 	var functions, roles, rules, schedules, partitions []string
 	for _, j := range p.Jobs {
+		if j.Partitioned {
+			partitions = append(partitions, PartitionKeys(j.Name))
+		}
 		if j.Observer == "" {
 			continue
 		}
@@ -144,9 +152,6 @@ func forContinuations(p Parts) []Statement {
 		if !slices.Contains(functions, j.Observer) {
 			functions, roles = append(functions, j.Observer), append(roles, j.ObserverRole)
 			rules, schedules = append(rules, j.ObserverRule), append(schedules, j.ObserverSchedule)
-		}
-		if j.Partitioned {
-			partitions = append(partitions, PartitionKeys(j.Name))
 		}
 	}
 	all := []Statement{

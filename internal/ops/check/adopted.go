@@ -70,7 +70,8 @@ func (s *Stack) verifyAdopted(ctx context.Context, j *discovery.AdoptedJob) Find
 func (s *Stack) installationNeeds(p permission.Parts) permission.Policy {
 	p.Schedules = ""
 	for _, j := range s.Jobs {
-		p.Jobs = append(p.Jobs, permission.Job{Name: j.Spec.Name, Function: s.arn("lambda", "function:"+j.Function), Role: j.role})
+		function := s.arn("lambda", "function:"+j.Function)
+		p.Jobs = append(p.Jobs, permission.Job{Name: j.Spec.Name, Function: function, Role: j.role, Partitioned: j.Spec.Partitions > 0})
 	}
 	policy := permission.For(p)
 	policy.Statement = append(policy.Statement, permission.Statement{
