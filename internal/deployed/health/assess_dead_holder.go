@@ -13,6 +13,7 @@ func (r Report) WithDeadHolder() Report {
 		if Resumes(r.Lock, r.at) {
 			r.NextAttempt = cmp.Or(r.NextAttempt, r.at)
 		}
+	case LeaseExpired(r.Lock, r.at.Add(-heartbeatGrace)): // [Assess] has reported the crash, unless its tick is closed
 	case r.job.Spec.FinishWithin == 0:
 		r.Failure = cmp.Or(r.Failure, crashText(r.Lock))
 	}

@@ -14,7 +14,7 @@ func TestStoredFormatOfLedger(t *testing.T) {
 			"first": 1, "last": 2, "cause": "failed", "schedule": "rate(1 day) ", "rule": true,
 			"passed": 3, "blocked": true, "waived": true, "retry_missing": true
 		}],
-		"completed": [4], "floor": 5, "checked": 6, "replayed": 7, "dropped": 8, "closed": 18, "policy_skips": true,
+		"completed": [4], "floor": 5, "checked": 6, "replayed": 7, "dropped": 8, "closed": 18, "uncovered": 99, "policy_skips": true,
 		"gaps": [{"from": 9, "to": 10, "at": 11}],
 		"ignored": [{"tick": 12, "at": 13, "error": "timeout", "after_commit": true, "rerun": 14, "from_lock": true}],
 		"overflows": [{
