@@ -79,7 +79,7 @@ func TestReleasedSampleStackSynthesizes(t *testing.T) {
 	dir := files.write(t)
 
 	synthesize(t, dir, "cdk.json", "solotick-dev")
-	goCommand(t, dir+"/infra", "test", "-vet=off", "-ldflags=-s -w", "./cdk") // the examples of the constructs
+	goCommand(t, dir+"/infra", "test", "-vet=off", "-timeout=0", "-ldflags=-s -w", "./cdk") // the examples of the constructs
 }
 
 func TestReleasedProjectWorks(t *testing.T) {

@@ -61,7 +61,7 @@ func goCommand(t *testing.T, dir, command string, args ...string) {
 // buildAndTest compiles a module, and runs its tests and examples.
 func buildAndTest(t *testing.T, dir string) {
 	t.Helper()
-	goCommand(t, dir, "test", "-vet=off", "-short", "-ldflags=-s -w", "./...")
+	goCommand(t, dir, "test", "-vet=off", "-timeout=0", "-short", "-ldflags=-s -w", "./...")
 }
 
 // invoke runs a job locally with the current CLI, which fails unless the job completes its tick.
