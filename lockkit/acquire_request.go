@@ -106,12 +106,12 @@ func (a *acquisition) resolveConflict(ctx context.Context, conflictErr error, se
 // mustWait reports whether the lock was last seen held, and its takeover is not due yet.
 func (a *acquisition) mustWait() bool {
 	now := a.t.clock.Now()
-	return a.seen.held() && now.Mono < a.seen.due(&a.t.cfg, now)
+	return a.seen.held() && now.Mono < a.seen.expires(&a.t.cfg)
 }
 
 // buildRequest builds the conditional UpdateItem request that acquires the lock.
 func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
-	k := writeKind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labeled: a.label != ""}
+	k := writeKind{verb: VerbAcquire, noTTL: a.noTTL, labeled: a.label != "", takeover: takeover}
 	owner := attribute.String(a.owner)
 	ms := attribute.Number(firstToken(sent) - 1)
 	values := Item{
@@ -128,9 +128,6 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 	if k.labeled {
 		values[":lkh"] = attribute.String(a.label)
 	}
-	if k.until {
-		values[":lku"] = stampValue(owner, attribute.Number(a.until.UnixMilli()))
-	}
 	if a.floor > 0 {
 		k.floor = floorReached
 		values[":lkg"] = attribute.Number(a.floor)
@@ -146,11 +143,6 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 		a.former = a.seen.former()
 		values[":lkso"] = attribute.String(a.seen.owner)
 		values[":lksv"] = attribute.String(a.seen.version)
-		k.takeover = takeoverSeen
-		if sent.Mono < a.seen.expires(&a.t.cfg) {
-			// The lease has not expired yet, but the holder's Until time has passed.
-			k.takeover = takeoverUntil
-		}
 	}
 
 	w := a.newWrite(sent)

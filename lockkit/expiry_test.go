@@ -114,9 +114,8 @@ func TestClockExpiryIsOptIn(t *testing.T) {
 	t.Setenv("SOLOTICK_LOCK_TABLE", table)
 	inWorld(t, func(w *world) {
 		for kind, locks := range map[string]*lockkit.LockTable{
-			"New":              w.process(),
-			"NewFromEnv":       w.processFromEnv(),
-			"WithMaxClockSkew": w.process(lockkit.WithMaxClockSkew(maxSkew)),
+			"New":        w.process(),
+			"NewFromEnv": w.processFromEnv(),
 		} {
 			w.crashedAgo(time.Hour)
 			if waited := elapsed(func() { w.release(w.acquire(locks)) }); waited != lease {

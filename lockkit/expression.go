@@ -21,10 +21,9 @@ const (
 
 	// Conditions for an acquire. ifLock requires that the item is missing, or is a lock whose
 	// token can be incremented without overflow.
-	ifLock          = "attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND "
-	ifFree          = "attribute_not_exists(#lko)"
-	ifSeen          = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv)"
-	ifSeenWithUntil = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv AND #lku.#lko = :lkso)"
+	ifLock = "attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND "
+	ifFree = "attribute_not_exists(#lko)"
+	ifSeen = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv)"
 
 	// Conditions for writes by the holder. They check that the item still has the lease's owner ID
 	// and, for ifHolder, its token.
@@ -43,21 +42,11 @@ type writeKind struct {
 	verb     Verb // 0 for the cleanup write that releaseUnconfirmed sends
 	extended bool // the lease has an Extension, which manages AttrRun
 	noTTL    bool // the item must not expire
-	until    bool // the acquire sets AttrUntil
 	labeled  bool // the acquire sets AttrHolder
-	takeover takeover
-	versions int // number of record versions that a renewal or release accepts
+	takeover bool // the acquire may replace the observed owner and version
+	versions int  // number of record versions that a renewal or release accepts
 	floor    floor
 }
-
-// takeover selects the condition under which an acquire may replace a holder.
-type takeover int
-
-const (
-	takeoverNone  takeover = iota // the lock must be free
-	takeoverSeen                  // the observed owner and version must be unchanged
-	takeoverUntil                 // like takeoverSeen, and AttrUntil must belong to the observed owner
-)
 
 // floor says whether an acquire expects the stored token to have reached the value passed to
 // [TokenAbove]. Update expressions have no max function, so each case needs a different write.
@@ -74,7 +63,10 @@ func (t *LockTable) expression(k writeKind) *expression {
 	switch k.verb {
 	case VerbAcquire:
 		e.set, e.remove = join(setAcquire, setToken), ""
-		e.condition = ifLock + [...]string{ifFree, ifSeen, ifSeenWithUntil}[k.takeover]
+		e.condition = ifLock + ifFree
+		if k.takeover {
+			e.condition = ifLock + ifSeen
+		}
 		switch k.floor {
 		case floorReached:
 			e.condition += " AND (attribute_not_exists(#lkf) OR #lkf >= :lkg)"
@@ -98,7 +90,7 @@ func (t *LockTable) expression(k writeKind) *expression {
 		used, set bool
 	}{
 		{"#lkh", k.verb == VerbAcquire, k.labeled},
-		{"#lku", k.verb == VerbAcquire, k.until},
+		{"#lku", k.verb == VerbAcquire, false},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
 		// Without an extension, remove any AttrRun that an earlier holder left.
 		{"#lkr", k.verb != VerbRenew && !k.extended, false},

@@ -15,17 +15,15 @@ func TestStoredFormatOfLock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		now := time.Now()
-		exit := now.Add(time.Minute)
 		expires := now.Add(48 * time.Hour).Unix()
 		locks := w.process(lockkit.WithHolderLabel("pod-1"), lockkit.WithTTL("expires", 48*time.Hour))
-		l := w.acquire(locks, lockkit.Until(exit))
+		l := w.acquire(locks)
 
 		version, _ := attribute.Text(w.item()["rvn"])
 		held := stored.Item{
 			"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "expires": expires,
 			"owner": l.Owner(), "rvn": version, "fence": l.Token(), "leaseMs": 30000, "holder": "pod-1",
-			"at":    stored.Item{"owner": l.Owner(), "ms": now.UnixMilli()},
-			"until": stored.Item{"owner": l.Owner(), "ms": exit.UnixMilli()},
+			"at": stored.Item{"owner": l.Owner(), "ms": now.UnixMilli()},
 		}
 		stored.Equal(t, w.item(), held)
 
@@ -36,6 +34,27 @@ func TestStoredFormatOfLock(t *testing.T) {
 
 		w.release(l)
 		stored.Equal(t, w.item(), stored.Item{"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "expires": expires, "rvn": version, "fence": l.Token()})
+	})
+}
+
+// Releases up to 23 could store the time by which the holder would have exited.
+func TestStoredFormatOfUntil(t *testing.T) {
+	inWorld(t, func(w *world) {
+		until := stored.Item{"until": stored.Item{"owner": "peer", "ms": 1000}}
+		w.putItem(with(heldItem("peer", "v", "7"), "until", until.SDK()["until"]))
+
+		var l *lockkit.Lease
+		if waited := elapsed(func() { l = w.acquire(w.process()) }); waited < lease {
+			w.t.Errorf("took over after %s, want a whole lease", waited)
+		}
+		defer w.release(l)
+
+		if l.Token() != 8 {
+			w.t.Errorf("got token %d, want 8", l.Token())
+		}
+		if w.item()["until"] != nil {
+			w.t.Error("the takeover did not remove the until attribute")
+		}
 	})
 }
 

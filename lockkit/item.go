@@ -39,7 +39,7 @@ const (
 	AttrHolder  = "holder"  // S, optional label; absent while free
 
 	AttrAt    = "at"    // M {owner S, ms N}, when the holder sent its newest write
-	AttrUntil = "until" // M {owner S, ms N}, time by which the holder will have exited
+	AttrUntil = "until" // M, stored by releases up to 23; ignored, and removed by an acquire or release
 
 	AttrRun     = "run"     // M, record of the run that holds the lock
 	AttrPrev    = "prev"    // M, record of the previous run
@@ -83,7 +83,6 @@ type record struct {
 	token   int64
 	lease   time.Duration
 	sent    time.Duration // time of the holder's latest write, since the Unix epoch; 0 if unknown
-	until   time.Duration // the holder's Until time; 0 if unknown
 }
 
 func (r *record) held() bool { return r.owner != "" }
@@ -149,7 +148,6 @@ func (r *record) read(item Item) (name, expected string) {
 
 	r.holder = label(item[AttrHolder])
 	r.sent = stamp(item[AttrAt], r.owner)
-	r.until = stamp(item[AttrUntil], r.owner)
 	return "", ""
 }
 

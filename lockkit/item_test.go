@@ -274,7 +274,7 @@ func TestAcquireClearsPreviousHolder(t *testing.T) {
 		t := w.t
 		fresh := take(w)
 		full := w.process(lockkit.WithHolderLabel("pod-1"))
-		l, err := full.Acquire(t.Context(), name, 2*lease, lockkit.Until(time.Now().Add(time.Hour)))
+		l, err := full.Acquire(t.Context(), name, 2*lease)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -282,7 +282,7 @@ func TestAcquireClearsPreviousHolder(t *testing.T) {
 		w.release(l)
 		assertSameItem(t, fresh, take(w)) // after a release
 
-		l, err = full.Acquire(t.Context(), name, 2*lease, lockkit.Until(time.Now().Add(time.Hour)))
+		l, err = full.Acquire(t.Context(), name, 2*lease)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -49,7 +49,6 @@ type Lease struct {
 	duration    time.Duration
 	former      *Former         // nil unless acquired by takeover
 	ext         Extension       // may be nil
-	until       time.Duration   // time passed to Until, as an offset from the Unix epoch; 0 if unset
 	noTTL       bool            // the item must not expire
 	acquired    context.Context // the acquire's context without cancellation, for logs and trace links
 	requests    *atomic.Int64   // from CountRequests; may be nil
@@ -92,7 +91,7 @@ func newLease(a *acquisition, token int64, version string, sent clock.Instant) *
 		t: a.t, name: a.name, owner: a.owner, label: a.label, token: token, duration: a.lease,
 		former: a.former, ext: a.ext, noTTL: a.noTTL, requests: a.requests,
 		writeSlot: make(slot, 1), queue: make(slot, 1), done: make(chan struct{}), contexts: map[*leaseContext]struct{}{},
-		until: milliseconds(a.until.UnixMilli()), sent: sent, cancelRenewal: func() {},
+		sent: sent, cancelRenewal: func() {},
 	}
 	l.versions.add(version, sent)
 	return l
@@ -180,11 +179,7 @@ func (l *Lease) remaining(now clock.Instant) time.Duration {
 
 // remainingLocked is like remaining, but callers hold mu.
 func (l *Lease) remainingLocked(now clock.Instant) time.Duration {
-	left := timeLeft(l.duration-l.margin(), now, l.sent)
-	if l.until != 0 {
-		left = min(left, l.until-now.Wall-l.margin())
-	}
-	return left
+	return timeLeft(l.duration-l.margin(), now, l.sent)
 }
 
 // timeLeft returns the remainder of a period that began when a write was sent. It measures the
@@ -210,9 +205,7 @@ func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 
 	mono, wall := now.Since(l.sent)
 	detail := "the last successful renewal was sent " + mono.Round(time.Millisecond).String() + " ago"
-	if l.until != 0 && now.Wall >= l.until-l.margin() {
-		detail = "the deadline set with the Until option, minus the safety margin, has passed"
-	} else if wall > mono+l.margin() {
+	if wall > mono+l.margin() {
 		detail = "the wall clock jumped ahead: the machine was suspended or its clock was changed"
 	}
 	return l.endLocked(ReasonExpired, detail, l.failure)

@@ -62,16 +62,6 @@ func (o *observation) expires(c *config) time.Duration {
 	return add(add(o.since, o.lease), c.takeoverDelay)
 }
 
-// due returns the earliest time for a takeover. With WithMaxClockSkew, the holder's Until time
-// can allow a takeover before the lease expires.
-func (o *observation) due(c *config, now clock.Instant) time.Duration {
-	due := o.expires(c)
-	if c.hasMaxSkew && o.until != 0 {
-		due = min(due, add(o.until-now.Wall+now.Mono+time.Millisecond, c.skew))
-	}
-	return due
-}
-
 // add returns t+d for d >= 0, or the maximum Duration on overflow. Durations from items and
 // options can be arbitrarily large.
 func add(t, d time.Duration) time.Duration {

@@ -19,7 +19,6 @@ type acquireOptions struct {
 	ext      Extension
 	noTTL    bool
 	floor    int64 // set by TokenAbove
-	until    time.Time
 	label    string
 	requests *atomic.Int64
 
@@ -76,15 +75,6 @@ func KeepTrying() AcquireOption { return func(o *acquireOptions) { o.keepTrying 
 // CountRequests is a hook for the job runner. It increments n for every DynamoDB request of the
 // acquire and its lease, including retries. Transactions sent by [Lease.Write] are not counted.
 func CountRequests(n *atomic.Int64) AcquireOption { return func(o *acquireOptions) { o.requests = n } }
-
-// Until declares a time by which this process will have been terminated, such as a Lambda timeout.
-// The time must be at least one lease duration in the future. The lease ends no later than t,
-// according to the local wall clock. After t, contenders that use [WithMaxClockSkew] can take over
-// without waiting for a whole lease.
-//
-// The time is never inferred from a context's deadline, because a process can outlive that
-// deadline.
-func Until(t time.Time) AcquireOption { return func(o *acquireOptions) { o.until = t.Round(0) } }
 
 // Labelled overrides [WithHolderLabel] for one lease, to distinguish holders within a process. The
 // label can have up to 256 characters.

@@ -3,11 +3,8 @@ package lockkit_test
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -169,94 +166,6 @@ func TestOnHeldPreservesTakeoverTime(t *testing.T) {
 			}
 			w.release(next)
 			<-dead.Done()
-		})
-	}
-}
-
-func TestUntilEndsTheHoldersLease(t *testing.T) {
-	inWorld(t, func(w *world) {
-		t := w.t
-		if _, err := w.process().Acquire(t.Context(), name, lease, lockkit.Until(time.Now().Add(lease-time.Second))); err == nil || !strings.Contains(err.Error(), "29s") {
-			t.Errorf("less than a lease ahead: got %v, want an error that mentions 29s", err)
-		}
-		if len(w.db.Requests()) != 0 {
-			t.Error("a request was sent")
-		}
-		w.release(w.acquire(w.process(), lockkit.Until(time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)))) // overflows a Duration since the Unix epoch
-		gone := time.Now().Add(5*lease + 7*time.Second)
-		l := w.acquire(w.process(), lockkit.Until(gone))
-		<-l.Done()
-		if left := time.Until(gone); left != lease/10 {
-			t.Errorf("Done was closed %s before the Until time, want the safety margin of 3s", left)
-		}
-		if err := l.Err(); !strings.Contains(err.Error(), "Until") {
-			t.Errorf("got %v, want an error that mentions Until", err)
-		}
-		w.db.ResetRequests()
-		time.Sleep(time.Second)
-		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
-			t.Errorf("Renew after the Until time: got %v, want ErrLeaseLost without a request", err)
-		}
-		w.release(l)
-		if _, exists := w.item()["until"]; exists {
-			t.Error("the release did not remove the until attribute")
-		}
-	})
-}
-
-func TestMaxClockSkewAllowsImmediateTakeover(t *testing.T) {
-	inWorld(t, func(w *world) {
-		t := w.t
-		dead := w.acquire(w.process(), lockkit.Until(time.Now().Add(lease)))
-		w.crash(dead)
-		time.Sleep(lease + 2*time.Second)
-		w.db.ResetRequests()
-		var l *lockkit.Lease
-		waited := elapsed(func() { l = w.acquire(w.process(lockkit.WithMaxClockSkew(time.Second))) })
-		if waited > lease/50 || len(w.db.Requests()) != 2 {
-			t.Errorf("took over after %s and %d requests, want immediately with 2", waited, len(w.db.Requests()))
-		}
-		if former, ok := l.Takeover(); !ok || former.Token != dead.Token() {
-			t.Errorf("taken over from %+v, want token %d", former, dead.Token())
-		}
-		w.release(l)
-
-		// The contender takes over at the holder's Until time plus the maximum clock skew, without
-		// waiting for a whole lease.
-		dead = w.acquire(w.process(), lockkit.Until(time.Now().Add(lease)))
-		w.crash(dead)
-		time.Sleep(lease - 3*time.Second)
-		waited = elapsed(func() { l = w.acquire(w.process(lockkit.WithMaxClockSkew(time.Second))) })
-		if waited < 4*time.Second || waited > 4*time.Second+100*time.Millisecond {
-			t.Errorf("took over after %s, want 4s: the Until time plus the skew", waited)
-		}
-		w.release(l)
-	})
-}
-
-// A contender ignores an Until time that an earlier holder left on the item. Without
-// WithMaxClockSkew, it ignores every Until time.
-func TestUntilOfAnotherOwnerDoesNotCount(t *testing.T) {
-	past := func(owner string) types.AttributeValue {
-		return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(owner), "ms": n("1000")}}
-	}
-	for _, c := range []struct {
-		name    string
-		owner   string
-		options []lockkit.Option
-	}{
-		{"another owner's", "older", []lockkit.Option{lockkit.WithMaxClockSkew(0)}},
-		{"not opted in", "peer", nil},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			inWorld(t, func(w *world) {
-				w.putItem(with(heldItem("peer", "v", "7"), "until", past(c.owner)))
-				ctx, cancel := context.WithTimeout(w.t.Context(), lease-time.Second)
-				defer cancel()
-				if _, err := w.process(c.options...).Acquire(ctx, name, lease); !errors.Is(err, context.DeadlineExceeded) {
-					w.t.Errorf("got %v, want to wait", err)
-				}
-			})
 		})
 	}
 }

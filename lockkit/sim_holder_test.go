@@ -114,7 +114,7 @@ func (h *simHold) checkEnd(w *simWorld, confirmed reading) {
 		}
 		w.logf("process %d: token %d ended: %s", h.p.id, h.lease.Token(), ended.Reason)
 		if !h.releasing {
-			w.ledger.checkLoss(h.lease.Owner(), ended.Reason, h.p.disturbedSince(confirmed.at) || w.plan.Variant == bounded)
+			w.ledger.checkLoss(h.lease.Owner(), ended.Reason, h.p.disturbedSince(confirmed.at))
 		}
 	}
 	err, cause := h.lease.Err(), context.Cause(h.ctx)

@@ -41,7 +41,6 @@ const (
 	// In the backward variant, wall clocks are set back. Machines are never suspended, because a
 	// holder needs its wall clock to detect a suspension.
 	backward
-	bounded  // holders use Until, and clock skew is bounded
 	expiring // most processes use WithClockExpiry, and clock skew is bounded
 	// In the overconfident variant, processes use WithClockExpiry although their clocks differ by
 	// minutes. Holders can overlap, but stale writes must still be rejected.
@@ -51,7 +50,7 @@ const (
 func (f variant) usesClockExpiry() bool { return f == expiring || f == overconfident }
 
 func (f variant) String() string {
-	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "bounded", "expiring", "overconfident"}[f]
+	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "expiring", "overconfident"}[f]
 }
 
 // initialItem selects whether the lock item is missing, free or held when the simulation starts.
@@ -203,7 +202,7 @@ func drawPlan(t *rapid.T) simPlan {
 	p := simPlan{
 		Lease:           rapid.SampledFrom([]time.Duration{2 * time.Second, time.Second, 5 * time.Second, 20 * time.Second}).Draw(t, "lease"),
 		Span:            rapid.IntRange(60, 240).Draw(t, "span"),
-		Variant:         rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded, expiring, overconfident}).Draw(t, "variant"),
+		Variant:         rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, expiring, overconfident}).Draw(t, "variant"),
 		TransactionTime: rapid.SampledFrom([]time.Duration{0, 40 * time.Millisecond, 10 * time.Millisecond, 2 * time.Millisecond}).Draw(t, "busy"),
 		Item:            rapid.SampledFrom([]initialItem{itemMissing, itemFree, itemHeldByDeadProcess}).Draw(t, "item"),
 	}
@@ -222,7 +221,7 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 		return time.Duration(rapid.IntRange(0, most).Draw(t, name)) * time.Millisecond
 	}
 	maxOffset := 5 * 60_000
-	if p.Variant == deleting || p.Variant == bounded || p.Variant == expiring {
+	if p.Variant == deleting || p.Variant == expiring {
 		maxOffset = 1000
 	}
 	c := procPlan{

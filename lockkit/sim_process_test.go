@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -85,9 +84,6 @@ func (w *simWorld) newProcess(slot int, cfg procPlan) *simProcess {
 	}
 	if cfg.Expiry {
 		options = append(options, lockkit.WithClockExpiry(w.skew))
-	}
-	if w.plan.Variant == bounded {
-		options = append(options, lockkit.WithMaxClockSkew(w.skew))
 	}
 	var err error
 	if p.locks, err = lockkit.New(p.client, table, options...); err != nil {
@@ -280,18 +276,11 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	p.contends = c
 	changes := w.ledger.changes
 	w.mu.Unlock()
-	until := func() []lockkit.AcquireOption {
-		if w.plan.Variant != bounded || w.faultsEnded() {
-			return opts
-		}
-		_, wall := p.now()
-		return append(slices.Clip(opts), lockkit.Until(wall.Add(duration*2)))
-	}
-	get := func() (*lockkit.Lease, error) { return p.locks.Acquire(acquireCtx, name, duration, until()...) }
+	get := func() (*lockkit.Lease, error) { return p.locks.Acquire(acquireCtx, name, duration, opts...) }
 	if r.Method == byTryAcquire {
 		get = func() (*lockkit.Lease, error) {
 			for {
-				l, err := p.locks.TryAcquire(acquireCtx, name, duration, until()...)
+				l, err := p.locks.TryAcquire(acquireCtx, name, duration, opts...)
 				held := errors.Is(err, lockkit.ErrHeld) || errors.Is(err, lockkit.ErrAbandoned)
 				if l != nil || !held || !p.sleep(acquireCtx, w.plan.Lease/4) {
 					return l, err

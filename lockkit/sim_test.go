@@ -91,7 +91,7 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 		ledger: newLedger(), alive: make([]*simProcess, len(p.Procs)+1),
 	}
 	w.ledger.lease, w.ledger.longest = p.Lease, p.Lease
-	w.ledger.trustsClocks = p.Variant == bounded || p.Variant.usesClockExpiry()
+	w.ledger.trustsClocks = p.Variant.usesClockExpiry()
 	w.ledger.mayOverlap = p.Variant == overconfident
 	w.skew = 2*time.Second + p.units(p.Span)/10 // the clocks' initial difference plus their drift
 	if err := locktest.CreateTable(ctx, w.db.Client(), table, "pk", "sk"); err != nil {

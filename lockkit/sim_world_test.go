@@ -20,7 +20,7 @@ type simWorld struct {
 	plan  simPlan
 	db    *locktest.DB
 	began time.Time
-	skew  time.Duration // value for WithMaxClockSkew and WithClockExpiry
+	skew  time.Duration // value for WithClockExpiry
 
 	finished chan struct{}                          // closed at the end, so that dead processes' goroutines exit
 	network  sync.WaitGroup                         // requests and responses in flight

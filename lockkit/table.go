@@ -69,8 +69,6 @@ type config struct {
 	margin        float64
 	interval      time.Duration // poll interval; 0 for the default schedule
 	adaptive      bool          // set by WithAdaptivePolling
-	skew          time.Duration // set by WithMaxClockSkew
-	hasMaxSkew    bool          // whether WithMaxClockSkew was used
 	expirySkew    time.Duration // set by WithClockExpiry
 	clockExpiry   bool          // whether WithClockExpiry applies
 	logger        *slog.Logger  // may be nil
@@ -142,21 +140,11 @@ func WithAdaptivePolling() Option {
 	return func(c *config) { c.adaptive = true }
 }
 
-// WithMaxClockSkew allows an immediate takeover once the holder's [Until] time is more than d
-// in the past. Use it only if the wall clocks are known to differ by at most d.
-//
-// Most programs want [WithClockExpiry] instead, which compares the clock with the holder's last
-// renewal and takes its own skew. WithMaxClockSkew does not configure that option, and has no
-// effect unless the holder passed Until.
-func WithMaxClockSkew(d time.Duration) Option {
-	return func(c *config) { c.skew, c.hasMaxSkew = d, true }
-}
-
 // WithClockExpiry lets a contender take over immediately if the holder's last acquire or renewal
 // is older than the holder's lease, the takeover delay and maxSkew together. Without the option,
 // a new process watches a dead holder for a whole lease, however old the crash. A recent crash
 // still costs up to one lease. The option applies to Acquire, TryAcquire and RunAsLeader, and the
-// holder does not need it. It is independent of [WithMaxClockSkew], which applies only to [Until].
+// holder does not need it.
 //
 // The contender compares its wall clock with the holder's timestamp. If their clocks differ by
 // more than maxSkew, it can replace a live holder. [Lease.Write] still rejects that holder's
@@ -222,7 +210,6 @@ func (c *config) check(client Client, table string) error {
 	errs.expect(c.ttl == "" || c.retention >= MaxLease, "invalid TTL retention %s: must be at least %s, the longest lease", c.retention, MaxLease)
 	errs.expect(c.takeoverDelay >= 0, "invalid takeover delay %s: must not be negative", c.takeoverDelay)
 	errs.expect(c.margin >= 0 && c.margin < 0.5, "invalid safety margin %v: must be at least 0 and less than 0.5", c.margin)
-	errs.expect(c.skew >= 0, "invalid maximum clock skew %s: must not be negative", c.skew)
 	errs.expect(c.expirySkew >= 0, "invalid WithClockExpiry skew %s: must not be negative", c.expirySkew)
 	errs.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 for the default schedule", c.interval)
 	return errors.Join(append(errs, checkLabel(c.label))...)

@@ -105,8 +105,7 @@ func (w *world) takeovers(config waiter, lease time.Duration, runs int) takeover
 }
 
 // TestTakeoverByANewcomer measures how long a new process needs to take an abandoned lock. The
-// process must wait a full lease, unless the holder recorded its deadline and the process is
-// configured to trust the holder's clock.
+// process must wait a full lease, unless it is configured to trust the holder's clock.
 func TestTakeoverByANewcomer(t *testing.T) {
 	runs := scaled(200, 3)
 	for _, bounded := range []bool{false, true} {
@@ -121,7 +120,7 @@ func TestTakeoverByANewcomer(t *testing.T) {
 			})
 			what, limit, most := "", 1.02, 4
 			if bounded {
-				what, limit, most = ", WithMaxClockSkew(1s)", 0.02, 2
+				what, limit, most = ", WithClockExpiry(1s)", 0.02, 2
 			}
 			f := summary(waited)
 			report(t, row{
@@ -135,12 +134,12 @@ func TestTakeoverByANewcomer(t *testing.T) {
 
 func (w *world) newcomer(name string, lease time.Duration, bounded bool) (time.Duration, int) {
 	w.t.Helper()
-	w.abandon(name, lease, lockkit.Until(time.Now().Add(2*lease)))
+	w.abandon(name, lease)
 	time.Sleep(w.between(3*lease, 5*lease))
 	p := &process{ahead: w.skew()}
 	var opts []lockkit.Option
 	if bounded {
-		opts = append(opts, lockkit.WithMaxClockSkew(time.Second))
+		opts = append(opts, lockkit.WithClockExpiry(time.Second))
 	}
 	start := time.Now()
 	l := w.acquire(w.locks(p, opts...), name, lease, atRenewals)
@@ -151,10 +150,10 @@ func (w *world) newcomer(name string, lease time.Duration, bounded bool) (time.D
 }
 
 // abandon leaves a lock behind whose holder has died.
-func (w *world) abandon(name string, lease time.Duration, opts ...lockkit.AcquireOption) {
+func (w *world) abandon(name string, lease time.Duration) {
 	w.t.Helper()
 	p := &process{}
-	w.acquire(w.locks(p), name, lease, opts...)
+	w.acquire(w.locks(p), name, lease)
 	time.Sleep(lease + w.between(0, lease/2))
 	p.dead.Store(true)
 }

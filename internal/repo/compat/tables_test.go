@@ -14,7 +14,6 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -89,7 +88,7 @@ var scenarios = map[string]func(w *world){
 		w.must(w.ctl.Release(w.Context(), state, "jane", "its machine is gone"))
 	},
 	"held by a client without ticks": func(w *world) {
-		lease, err := w.table.Acquire(w.Context(), report.Name, report.Lease, lockkit.Until(time.Now().Add(time.Hour)))
+		lease, err := w.table.Acquire(w.Context(), report.Name, report.Lease)
 		w.must(err)
 		w.takeSnapshot()
 		w.must(lease.Release(w.Context()))

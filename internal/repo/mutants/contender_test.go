@@ -13,7 +13,7 @@ func contenderMutants() []mutant {
 		one("takeover ignores the observed version", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "#lko = :lkso AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
 		one("takeover ignores the observed owner", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "(#lko = :lkso OR attribute_exists(#lko)) AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
 		one("a takeover does not raise the token", "expression.go", "		e.set, e.remove = join(setAcquire, setToken), \"\"\n", `		e.set, e.remove = join(setAcquire, setToken), ""
-		if k.takeover != takeoverNone {
+		if k.takeover {
 			e.set += " - :lk1"
 		}
 `),
@@ -38,6 +38,5 @@ func contenderMutants() []mutant {
 			{"expression.go", "		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n", "		{\"#note\", k.verb == VerbAcquire, false},\n		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n"},
 		}},
 		one("clock expiry ignores the skew", "acquire_request.go", "a.t.cfg.expirySkew", "0"),
-		one("fast wall clock causes an early takeover", "observation.go", "now.Mono+time.Millisecond, c.skew)", "now.Mono-c.skew, 0)"),
 	}
 }

@@ -64,6 +64,5 @@ func holderMutants() []mutant {
 		one("each retry uses a new request token", "transaction.go", "		p.responseLost = true\n", "		p.responseLost, p.in.ClientRequestToken, p.body = true, nil, nil\n"),
 		one("write without a response counts as failed", "transaction.go", "	if err != nil && tx.pending != nil && tx.pending.responseLost {\n", "	if false {\n"),
 		one("a write is not fenced", "transaction.go", "	// The returned item identifies", "	*lockAction.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The returned item identifies"),
-		one("lease ignores the holder's deadline", "lease.go", "	if l.until != 0 {\n", "	if false {\n"),
 	}
 }
