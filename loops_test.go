@@ -15,6 +15,7 @@ import (
 
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -190,7 +191,7 @@ func TestPagesRejectsCursorThatCannotResume(t *testing.T) {
 	} {
 		singletontest.Test(t, func(w *singletontest.World) {
 			e := w.Deliver(pagedJob, program, singletontest.At(time.Now()))
-			_, stored := w.Lock(pagedJob.Name)[lockkit.AttrCursor]
+			_, stored := w.Lock(pagedJob.Name)[lockitem.AttrCursor]
 			if !errors.Is(e.Err, singleton.ErrInvalidCursor) || stored != (name == "unchanged") {
 				t.Errorf("%s: %s, cursor stored: %v", name, e, stored)
 			}

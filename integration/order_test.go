@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -53,7 +53,7 @@ func TestWaitingTicksRunOldestFirst(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%d of %d ticks are waiting: %v", waiting, cap(ran), err)
 		}
-		if list, ok := out.Item[lockkit.AttrWaiting].(*types.AttributeValueMemberL); ok {
+		if list, ok := out.Item[lockitem.AttrWaiting].(*types.AttributeValueMemberL); ok {
 			waiting = len(list.Value)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -37,7 +38,7 @@ func (w *world) wantTry(locks *lockkit.LockTable, want error) {
 func (w *world) renewWithClock(owner string, lag time.Duration) {
 	w.t.Helper()
 	item := heldItem(owner, time.Now().String(), "7")
-	item[lockkit.AttrAt] = timestamp(owner, time.Now().Add(-lag).UnixMilli())
+	item[lockitem.AttrAt] = timestamp(owner, time.Now().Add(-lag).UnixMilli())
 	w.putItem(item)
 }
 
@@ -161,7 +162,7 @@ func TestTryAcquireReportsHeldWithoutUsableTimestamp(t *testing.T) {
 		} {
 			item := heldItem("other", "v1", "7")
 			if at != nil {
-				item[lockkit.AttrAt] = at
+				item[lockitem.AttrAt] = at
 			}
 			w.putItem(item)
 			w.wantTry(w.process(), lockkit.ErrHeld)

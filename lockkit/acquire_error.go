@@ -9,7 +9,7 @@ import (
 
 func (a *acquisition) heldError(alive bool) *HeldError {
 	r := &a.seen.record
-	return &HeldError{Lock: a.name, Table: a.t.table, Holder: r.holder, Token: r.token, Lease: r.lease, Alive: alive}
+	return &HeldError{Lock: a.name, Table: a.t.table, Holder: r.Holder, Token: r.Token, Lease: r.Lease, Alive: alive}
 }
 
 func (a *acquisition) abandonedError() error {
@@ -33,7 +33,7 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 		err = ctxError(ctx)
 		// Describe the holder only if this call saw it. If a.item is nil, a.seen was cached by an
 		// earlier call.
-		if a.item != nil && a.seen.held() {
+		if a.item != nil && a.seen.Held() {
 			err = a.describeHolder(err)
 		} else if a.unresolved && a.failure == nil {
 			err = fmt.Errorf("%w before DynamoDB responded", err)
@@ -50,10 +50,10 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 func (a *acquisition) describeHolder(err error) error {
 	now := a.t.clock.Now().Mono
 	err = fmt.Errorf("%w; last seen held by %s with token %d, no renewal seen for %s (lease %s)", err,
-		formatHolder(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
+		formatHolder(a.seen.Holder), a.seen.Token, (now - a.seen.since).Round(time.Millisecond), a.seen.Lease)
 
 	waited := now - a.began
-	needed := add(a.seen.lease, a.t.cfg.takeoverDelay)
+	needed := add(a.seen.Lease, a.t.cfg.takeoverDelay)
 	// The hint must also appear if the deadline equals the time needed for a takeover. The
 	// context's timer fires slightly late, so subtract one second from the measured wait.
 	if a.sawAlive || waited-time.Second > needed || !errors.Is(err, context.DeadlineExceeded) {
@@ -62,7 +62,7 @@ func (a *acquisition) describeHolder(err error) error {
 
 	err = fmt.Errorf("%w; a deadline of %s is too short to take over if that holder is dead: allow more than %s, or use a shorter lease", err, waited.Round(time.Millisecond), needed)
 	switch {
-	case a.seen.sent == 0: // WithClockExpiry needs the holder's timestamp
+	case a.seen.Sent == 0: // WithClockExpiry needs the holder's timestamp
 		return err
 	case a.t.cfg.clockExpiry:
 		return fmt.Errorf("%w; WithClockExpiry lets a retry take over %s after the last renewal", err, add(needed, a.t.cfg.expirySkew))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 func (a *acquisition) read(ctx context.Context) error {
@@ -106,7 +107,7 @@ func (a *acquisition) resolveConflict(ctx context.Context, conflictErr error, se
 // mustWait reports whether the lock was last seen held, and its takeover is not due yet.
 func (a *acquisition) mustWait() bool {
 	now := a.t.clock.Now()
-	return a.seen.held() && now.Mono < a.seen.expires(&a.t.cfg)
+	return a.seen.Held() && now.Mono < a.seen.expires(&a.t.cfg)
 }
 
 // buildRequest builds the conditional UpdateItem request that acquires the lock.
@@ -115,7 +116,7 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 	owner := attribute.String(a.owner)
 	ms := attribute.Number(firstToken(sent) - 1)
 	values := Item{
-		":lkt": attribute.String(typeLock),
+		":lkt": attribute.String(lockitem.Type),
 		":lkm": attribute.Number(math.MaxInt64),
 		":lk1": attribute.Number(1),
 		":lko": owner,
@@ -132,7 +133,7 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 		k.floor = floorReached
 		values[":lkg"] = attribute.Number(a.floor)
 		values[":lkb"] = attribute.Number(max(firstToken(sent)-1, a.floor))
-		if a.item[AttrFence] != nil && a.seen.token < a.floor {
+		if a.item[lockitem.AttrFence] != nil && a.seen.Token < a.floor {
 			k.floor = floorAbove
 			delete(values, ":lkb")
 		}
@@ -140,9 +141,9 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 
 	a.former = nil
 	if takeover {
-		a.former = a.seen.former()
-		values[":lkso"] = attribute.String(a.seen.owner)
-		values[":lksv"] = attribute.String(a.seen.version)
+		a.former = formerOf(&a.seen.record)
+		values[":lkso"] = attribute.String(a.seen.Owner)
+		values[":lksv"] = attribute.String(a.seen.Version)
 	}
 
 	w := a.newWrite(sent)
@@ -169,19 +170,19 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		return err
 	}
 
-	if sent, own := a.versions.sent(r.version); own && r.owner == a.owner {
-		if a.former != nil && max(a.former.Token, a.floor)+1 != r.token {
+	if sent, own := a.versions.sent(r.Version); own && r.Owner == a.owner {
+		if a.former != nil && max(a.former.Token, a.floor)+1 != r.Token {
 			// The token skipped a value, so another process held the lock after the holder that
 			// this call observed. This call therefore did not replace that holder.
 			a.former = nil
 		}
-		a.startLease(ctx, r.token, r.version, sent)
+		a.startLease(ctx, r.Token, r.Version, sent)
 		return nil
 	}
 
-	if r.token == math.MaxInt64 {
+	if r.Token == math.MaxInt64 {
 		return fmt.Errorf("fencing token %d is at its maximum: use a new lock name, and reset the tokens stored in fenced resources; "+
-			"for a job, also set its last completed tick before it runs", r.token)
+			"for a job, also set its last completed tick before it runs", r.Token)
 	}
 	if a.ext != nil {
 		if err := a.ext.Refuse(a.newWrite(clock.Instant{}), item); err != nil {
@@ -189,7 +190,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		}
 	}
 
-	if r.held() {
+	if r.Held() {
 		a.t.cache.observe(a.name, a.lease, &r, &a.seen, now)
 	} else {
 		a.t.cache.forget(a.name)
@@ -213,20 +214,20 @@ func (a *acquisition) handleSuccess(ctx context.Context, old Item, version strin
 	}
 
 	token := firstToken(sent)
-	if v, exists := old[AttrFence]; exists {
+	if v, exists := old[lockitem.AttrFence]; exists {
 		last, err := attribute.Integer(v)
 		if err != nil || last < 0 {
 			// The write succeeded, so make LockTable.acquire release the lock before it returns.
 			a.unresolved = true
-			return &NotALockError{Lock: a.name, Table: a.t.table, Why: "attribute " + AttrFence + " is " + attribute.Describe(v)}
+			return &NotALockError{Lock: a.name, Table: a.t.table, Why: "attribute " + lockitem.AttrFence + " is " + attribute.Describe(v)}
 		}
 		token = last + 1
 	}
 	token = max(token, a.floor+1)
 
 	a.item = old
-	last, _ := decode(old) // if the old item is invalid, report no previous holder
-	a.former = last.former()
+	last, _ := lockitem.Decode(old) // if the old item is invalid, report no previous holder
+	a.former = formerOf(&last)
 	a.startLease(ctx, token, version, sent)
 	return nil
 }

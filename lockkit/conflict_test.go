@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -120,7 +121,7 @@ func TestConflictsDoNotSkipCleanupOfLateAcquire(t *testing.T) {
 
 		_, err := w.process().Acquire(ctx, name, lease)
 		w.wantConflict(err)
-		if owner := w.item()[lockkit.AttrOwner]; owner != nil {
+		if owner := w.item()[lockitem.AttrOwner]; owner != nil {
 			w.t.Errorf("got owner %v, want a free lock", owner)
 		}
 	})

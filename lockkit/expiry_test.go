@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -99,7 +100,7 @@ func TestClockExpiryIgnoresUnusableTimestamp(t *testing.T) {
 		} {
 			item := heldItem("dead", "v1", "7")
 			if at != nil {
-				item[lockkit.AttrAt] = at
+				item[lockitem.AttrAt] = at
 			}
 			w.putItem(item)
 
@@ -129,7 +130,7 @@ func TestClockExpiryWithWrongClockFencesLiveHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		old := w.acquire(w.process())
 		item := w.item()
-		item[lockkit.AttrAt] = timestamp(old.Owner(), time.Now().Add(-time.Minute).UnixMilli())
+		item[lockitem.AttrAt] = timestamp(old.Owner(), time.Now().Add(-time.Minute).UnixMilli())
 		w.putItem(item)
 
 		defer w.release(w.acquire(w.process(clockExpiry)))

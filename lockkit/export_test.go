@@ -59,18 +59,15 @@ func AppearsHeld(l *Lease) bool {
 func CacheObservation(t *LockTable, name, holder string, lease, after time.Duration) {
 	now := t.clock.Now()
 	now.Mono += after
-	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Mono.Milliseconds(), lease: lease}
+	r := record{Owner: rand.Text(), Version: rand.Text(), Holder: holder, Token: now.Mono.Milliseconds(), Lease: lease}
 	t.cache.observe(name, lease, &r, &observation{}, now)
 }
 
 // IsCached reports whether the lock is in the observation cache.
-func IsCached(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
+func IsCached(t *LockTable, name string) bool { return t.cache.entries[name].Owner != "" }
 
 // PollAtRenewals selects the polling schedule of elections and job runs.
 func PollAtRenewals() AcquireOption { return func(o *acquireOptions) { o.atRenewals = true } }
 
 // SetRandom replaces the source of poll jitter.
 func SetRandom(t *LockTable, random func() float64) { t.random = random }
-
-// Reserved returns the names of a lock item's attributes.
-func Reserved() []string { return reserved() }

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 // Expressions for lock writes. All attributes use aliases because names such as owner, at and
@@ -40,9 +41,9 @@ type expression struct {
 // writeKind holds the properties of a write that determine its expression.
 type writeKind struct {
 	verb     Verb // 0 for the cleanup write that releaseUnconfirmed sends
-	extended bool // the lease has an Extension, which manages AttrRun
+	extended bool // the lease has an Extension, which manages lockitem.AttrRun
 	noTTL    bool // the item must not expire
-	labeled  bool // the acquire sets AttrHolder
+	labeled  bool // the acquire sets lockitem.AttrHolder
 	takeover bool // the acquire may replace the observed owner and version
 	versions int  // number of record versions that a renewal or release accepts
 	floor    floor
@@ -92,7 +93,7 @@ func (t *LockTable) expression(k writeKind) *expression {
 		{"#lkh", k.verb == VerbAcquire, k.labeled},
 		{"#lku", k.verb == VerbAcquire, false},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
-		// Without an extension, remove any AttrRun that an earlier holder left.
+		// Without an extension, remove any lockitem.AttrRun that an earlier holder left.
 		{"#lkr", k.verb != VerbRenew && !k.extended, false},
 	} {
 		switch {
@@ -107,15 +108,15 @@ func (t *LockTable) expression(k writeKind) *expression {
 	text := e.set + e.remove + e.condition
 	for _, a := range [...][2]string{
 		{"#lkp", t.cfg.partitionKey},
-		{"#lkt", AttrType},
-		{"#lko", AttrOwner},
-		{"#lkv", AttrVersion},
-		{"#lkl", AttrLease},
-		{"#lka", AttrAt},
-		{"#lkf", AttrFence},
-		{"#lkh", AttrHolder},
-		{"#lku", AttrUntil},
-		{"#lkr", AttrRun},
+		{"#lkt", lockitem.AttrType},
+		{"#lko", lockitem.AttrOwner},
+		{"#lkv", lockitem.AttrVersion},
+		{"#lkl", lockitem.AttrLease},
+		{"#lka", lockitem.AttrAt},
+		{"#lkf", lockitem.AttrFence},
+		{"#lkh", lockitem.AttrHolder},
+		{"#lku", lockitem.AttrUntil},
+		{"#lkr", lockitem.AttrRun},
 		{"#lke", t.cfg.ttl},
 	} {
 		if strings.Contains(text, a[0]) {

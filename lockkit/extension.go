@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 // Verb is part of a hook for the job runner. It identifies the kind of a [Write].
@@ -118,8 +120,8 @@ func (NoExtension) Wrote(Write, Item) {}
 
 // Landed reports whether the lock is free and still has the lease's token.
 func (NoExtension) Landed(w Write, item Item) bool {
-	r, err := decode(item)
-	return err == nil && r.exists && !r.held() && r.token == w.Token
+	r, err := lockitem.Decode(item)
+	return err == nil && r.Exists && !r.Held() && r.Token == w.Token
 }
 
 // extend merges an extension's addition into a write's expression and values.

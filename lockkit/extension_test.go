@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -33,7 +34,7 @@ func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
 			Condition: "attribute_not_exists(#tick) OR #tick < :tick",
 			Set:       []string{"#prev = if_not_exists(#run, if_not_exists(#prev, :none))", "#run = :run"},
 			Remove:    []string{"#stop"},
-			Names:     map[string]string{"#tick": lockkit.AttrTick, "#run": lockkit.AttrRun, "#prev": lockkit.AttrPrev, "#stop": lockkit.AttrStop},
+			Names:     map[string]string{"#tick": lockitem.AttrTick, "#run": lockitem.AttrRun, "#prev": lockitem.AttrPrev, "#stop": lockitem.AttrStop},
 			Values: map[string]types.AttributeValue{
 				":tick": n(e.tick), ":none": &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{}},
 				":run": &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(w.Owner)}},
@@ -44,7 +45,7 @@ func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
 			Condition: "attribute_not_exists(#pending)",
 			Set:       []string{"#tick = :tick", "#prev = #run"},
 			Remove:    []string{"#run"},
-			Names:     map[string]string{"#tick": lockkit.AttrTick, "#run": lockkit.AttrRun, "#prev": lockkit.AttrPrev, "#pending": lockkit.AttrPending},
+			Names:     map[string]string{"#tick": lockitem.AttrTick, "#run": lockitem.AttrRun, "#prev": lockitem.AttrPrev, "#pending": lockitem.AttrPending},
 			Values:    map[string]types.AttributeValue{":tick": n(e.tick)},
 		}
 	default:
@@ -54,10 +55,10 @@ func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
 
 func (e *ticker) Refuse(w lockkit.Write, item lockkit.Item) error {
 	e.rejected++
-	if _, pending := item[lockkit.AttrPending]; pending && w.Verb == lockkit.VerbRelease {
+	if _, pending := item[lockitem.AttrPending]; pending && w.Verb == lockkit.VerbRelease {
 		return errPending
 	}
-	if v, ok := item[lockkit.AttrTick].(*types.AttributeValueMemberN); ok && w.Verb == lockkit.VerbAcquire && v.Value >= e.tick {
+	if v, ok := item[lockitem.AttrTick].(*types.AttributeValueMemberN); ok && w.Verb == lockkit.VerbAcquire && v.Value >= e.tick {
 		return errDone
 	}
 	return nil
@@ -69,7 +70,7 @@ func (e *ticker) Wrote(w lockkit.Write, item lockkit.Item) {
 }
 
 func (e *ticker) Landed(w lockkit.Write, item lockkit.Item) bool {
-	prev, ok := item[lockkit.AttrPrev].(*types.AttributeValueMemberM)
+	prev, ok := item[lockitem.AttrPrev].(*types.AttributeValueMemberM)
 	if !ok {
 		return false
 	}
@@ -96,7 +97,7 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 		if e.images[0] != nil {
 			t.Error("Wrote got a previous item for a new lock, want nil")
 		}
-		if _, ok := e.images[1][lockkit.AttrRun]; !ok {
+		if _, ok := e.images[1][lockitem.AttrRun]; !ok {
 			t.Error("the renewal did not return the updated item")
 		}
 		if got, want := attributeNames(w.item()), "_type fence pk prev rvn sk tick"; got != want {
@@ -143,7 +144,7 @@ func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "300"}))
-		w.putItem(with(w.item(), lockkit.AttrPending, n("301")))
+		w.putItem(with(w.item(), lockitem.AttrPending, n("301")))
 		if err := l.Release(t.Context()); !errors.Is(err, errPending) {
 			t.Fatalf("got %v, want the extension's error", err)
 		}
@@ -155,7 +156,7 @@ func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		item := w.item()
-		delete(item, lockkit.AttrPending)
+		delete(item, lockitem.AttrPending)
 		w.putItem(item)
 		w.release(l)
 	})
@@ -265,7 +266,7 @@ func TestExtensionSeesLatestItem(t *testing.T) {
 		}
 		w.release(l)
 		for _, verb := range []lockkit.Verb{lockkit.VerbTransact, lockkit.VerbRelease} {
-			if e.seen[verb][lockkit.AttrFence] == nil {
+			if e.seen[verb][lockitem.AttrFence] == nil {
 				w.t.Errorf("%s: Write.Seen is %v, want an item with a token", verb, e.seen[verb])
 			}
 		}

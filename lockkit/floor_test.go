@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -16,7 +17,7 @@ func TestTokenAbove(t *testing.T) {
 				inWorld(t, func(w *world) {
 					item := heldItem("other", "v1", "946684800000")
 					if state == "free" {
-						delete(item, lockkit.AttrOwner)
+						delete(item, lockitem.AttrOwner)
 					}
 					if state != "new" {
 						w.putItem(item)

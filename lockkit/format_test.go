@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/stored"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -27,8 +28,8 @@ func TestStoredFormatOfLock(t *testing.T) {
 		}
 		stored.Equal(t, w.item(), held)
 
-		want := lockkit.Reading{Owner: l.Owner(), Holder: "pod-1", Token: l.Token(), Lease: lease, Sent: time.UnixMilli(now.UnixMilli()), Version: version}
-		if got, err := locks.Read(name, held.SDK()); err != nil || got != want {
+		want := lockitem.Record{Owner: l.Owner(), Holder: "pod-1", Token: l.Token(), Lease: lease, Sent: time.Duration(now.UnixMilli()) * time.Millisecond, Exists: true, Version: version}
+		if got, err := lockitem.Decode(held.SDK()); err != nil || got != want {
 			t.Errorf("got %+v, %v, want %+v", got, err, want)
 		}
 
@@ -63,5 +64,5 @@ func TestStoredFormatOfAttributeNames(t *testing.T) {
 	const names = "_type owner rvn fence leaseMs holder at until " +
 		"run prev tick t0 gap pending step cursor stop paused chain retry rerun waiting " +
 		"fired ignored moved nostart redo restart skipped stated undone upstream"
-	stored.Values(t, map[string]string{names: strings.Join(lockkit.Reserved(), " ")})
+	stored.Values(t, map[string]string{names: strings.Join(lockitem.Reserved(), " ")})
 }

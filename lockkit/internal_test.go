@@ -41,9 +41,9 @@ func (w pollModel) recordAt(sent, arrived []time.Duration, at time.Duration) rec
 			newest = k
 		}
 	}
-	r := record{exists: true, owner: "o", version: time.Duration(newest + 1).String(), lease: w.lease}
+	r := record{Exists: true, Owner: "o", Version: time.Duration(newest + 1).String(), Lease: w.lease}
 	if w.timestamps {
-		r.sent = epoch + sent[newest]
+		r.Sent = epoch + sent[newest]
 	}
 	return r
 }
@@ -59,8 +59,8 @@ func (w pollModel) takeover(n int, from time.Duration) (time.Duration, int) {
 	for at := from; ; {
 		rec := w.recordAt(sent, arrived, at)
 		now := at + w.latency()/2
-		if rec.version != version {
-			version, since = rec.version, now
+		if rec.Version != version {
+			version, since = rec.Version, now
 		}
 		if at > last {
 			reads++
@@ -192,7 +192,7 @@ func TestAdaptivePauseIsShorterOnlyAfterOwnerChanges(t *testing.T) {
 		owner string
 		want  time.Duration
 	}{{"a", 2 * time.Second}, {"a", 2 * time.Second}, {"b", 400 * time.Millisecond}, {"b", 2 * time.Second}} {
-		p.observe(&record{owner: poll.owner, version: strconv.Itoa(i), lease: time.Minute}, clock.Instant{})
+		p.observe(&record{Owner: poll.owner, Version: strconv.Itoa(i), Lease: time.Minute}, clock.Instant{})
 		if got := p.averagePause(16 * time.Second); got != poll.want {
 			t.Errorf("poll %d: got a pause of %s, want %s", i, got, poll.want)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -319,29 +320,28 @@ func TestLockNamesWithCommonPrefix(t *testing.T) {
 	})
 }
 
-func TestReadDecodesAsAcquireDoes(t *testing.T) {
+func TestDecodeReadsWhatAcquireWrites(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process(lockkit.WithHolderLabel("pod-1"))
-		if r, err := locks.Read(name, nil); err != nil || r != (lockkit.Reading{}) {
+		if r, err := lockitem.Decode(nil); err != nil || r != (lockitem.Record{}) {
 			t.Errorf("no item: %+v, %v, want a free lock", r, err)
 		}
 		l := w.acquire(locks)
-		want := lockkit.Reading{Owner: l.Owner(), Holder: "pod-1", Token: l.Token(), Lease: lease, Sent: time.Now(), Version: w.item()["rvn"].(*types.AttributeValueMemberS).Value}
-		r, err := locks.Read(name, w.item())
-		if sent := r.Sent; err != nil || !sent.Equal(want.Sent) {
-			t.Errorf("sent at %s, %v, want %s", sent, err, want.Sent)
+		want := lockitem.Record{Exists: true, Owner: l.Owner(), Holder: "pod-1", Token: l.Token(), Lease: lease, Version: w.item()["rvn"].(*types.AttributeValueMemberS).Value}
+		r, err := lockitem.Decode(w.item())
+		if sent := r.SentAt(); err != nil || !sent.Equal(time.Now()) {
+			t.Errorf("sent at %s, %v, want %s", sent, err, time.Now())
 		}
 		if r.Sent = want.Sent; r != want {
 			t.Errorf("%+v, want %+v", r, want)
 		}
 		w.release(l)
-		if r, err := locks.Read(name, w.item()); err != nil || r.Owner != "" || r.Token != l.Token() {
+		if r, err := lockitem.Decode(w.item()); err != nil || r.Owner != "" || r.Token != l.Token() {
 			t.Errorf("released: got %+v, %v; want a free lock with the same token", r, err)
 		}
-		_, err = locks.Read(name, map[string]types.AttributeValue{"_type": s("ORDER")})
-		if _, ok := errors.AsType[*lockkit.NotALockError](err); !ok {
-			t.Errorf("another item: %v, want a NotALockError", err)
+		if _, err := lockitem.Decode(lockkit.Item{"_type": s("ORDER")}); err == nil {
+			t.Error("an item that is not a lock was accepted")
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/releasehook"
 )
 
@@ -294,7 +295,7 @@ func (l *Lease) ConditionCheck() types.TransactWriteItem {
 		TableName:                 &l.t.table,
 		Key:                       l.t.key(l.name),
 		ConditionExpression:       aws.String(ifHolder),
-		ExpressionAttributeNames:  map[string]string{"#lko": AttrOwner, "#lkf": AttrFence},
+		ExpressionAttributeNames:  map[string]string{"#lko": lockitem.AttrOwner, "#lkf": lockitem.AttrFence},
 		ExpressionAttributeValues: Item{":lko": attribute.String(l.owner), ":lkf": attribute.Number(l.token)},
 	}}
 }

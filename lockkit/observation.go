@@ -41,16 +41,16 @@ func (o *observation) judgeAge(previous *observation, now clock.Instant) {
 }
 
 // matches reports whether r has the observed owner and version.
-func (o *observation) matches(r *record) bool { return o.owner == r.owner && o.version == r.version }
+func (o *observation) matches(r *record) bool { return o.Owner == r.Owner && o.Version == r.Version }
 
 // backdate moves o.since back to the latest time at which the holder can have sent the observed
 // version, if the two wall clocks differ by at most maxSkew.
 func (o *observation) backdate(now clock.Instant, maxSkew time.Duration) {
-	if o.sent == 0 {
+	if o.Sent == 0 {
 		return
 	}
 
-	age := now.Wall - o.sent - time.Millisecond // timestamps are rounded down
+	age := now.Wall - o.Sent - time.Millisecond // timestamps are rounded down
 	if age > maxSkew {
 		o.since = min(o.since, now.Mono-(age-maxSkew))
 	}
@@ -59,7 +59,7 @@ func (o *observation) backdate(now clock.Instant, maxSkew time.Duration) {
 // expires returns the time at which a contender may treat the observed lease as expired: one lease
 // duration plus the takeover delay after it first saw the current record version.
 func (o *observation) expires(c *config) time.Duration {
-	return add(add(o.since, o.lease), c.takeoverDelay)
+	return add(add(o.since, o.Lease), c.takeoverDelay)
 }
 
 // add returns t+d for d >= 0, or the maximum Duration on overflow. Durations from items and
@@ -73,9 +73,9 @@ func add(t, d time.Duration) time.Duration {
 
 // onSchedule reports whether the holder's timestamp is less than half a lease old on the local
 // wall clock.
-func (r *record) onSchedule(now clock.Instant) bool {
-	age := now.Wall - r.sent
-	return r.sent != 0 && age >= 0 && age < r.lease/2
+func (o *observation) onSchedule(now clock.Instant) bool {
+	age := now.Wall - o.Sent
+	return o.Sent != 0 && age >= 0 && age < o.Lease/2
 }
 
 const (
@@ -149,8 +149,8 @@ func (c *observationCache) forget(name string) {
 // the longer of the caller's lease and the holder's lease. Callers hold mu.
 func (c *observationCache) put(name string, o observation, lease, now time.Duration) {
 	const overhead = 200                       // bytes of the struct and its map slot
-	lease = min(max(lease, o.lease), MaxLease) // other clients may store any duration
-	bytes := overhead + len(name) + len(o.owner) + len(o.version) + len(o.holder)
+	lease = min(max(lease, o.Lease), MaxLease) // other clients may store any duration
+	bytes := overhead + len(name) + len(o.Owner) + len(o.Version) + len(o.Holder)
 	c.bytes += bytes - c.entries[name].bytes
 	c.entries[name] = cacheEntry{observation: o, keepUntil: now + lease + lease/4, bytes: bytes}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -130,7 +131,7 @@ func TestOnHeldRunsOnEachPoll(t *testing.T) {
 			t.Errorf("%+v with %d calls, want one call for the rejected write and for each of two reads", got, len(seen))
 		}
 		for i, s := range seen {
-			if s.Owner != l.Owner() || s.Holder != "pod-1" || s.Token != l.Token() || s.Lease != lease || s.Item[lockkit.AttrOwner] == nil || s.Alive != (i > 0) || !s.OnSchedule {
+			if s.Owner != l.Owner() || s.Holder != "pod-1" || s.Token != l.Token() || s.Lease != lease || s.Item[lockitem.AttrOwner] == nil || s.Alive != (i > 0) || !s.OnSchedule {
 				t.Errorf("poll %d: got %+v, want pod-1's lease, on schedule, and alive after the first poll", i, s)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -104,7 +105,7 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 
 		// The lockkit holder dies. The peer takes over and leaves lockkit's extra attributes in
 		// place.
-		w.putItem(with(w.item(), lockkit.AttrTick, n("5")))
+		w.putItem(with(w.item(), lockitem.AttrTick, n("5")))
 		w.crash(ours)
 		seen := w.item()
 		time.Sleep(lease)

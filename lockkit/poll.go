@@ -69,10 +69,10 @@ func (p *polling) offset() time.Duration {
 // record version changed since the previous poll.
 func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	first := p.version == ""
-	age := now.Wall - r.sent
-	changed = !first && r.version != p.version
-	p.ownerChanged = !first && r.owner != p.owner
-	p.owner = r.owner
+	age := now.Wall - r.Sent
+	changed = !first && r.Version != p.version
+	p.ownerChanged = !first && r.Owner != p.owner
+	p.owner = r.Owner
 
 	if p.inserted != 0 && !changed {
 		p.lastPoll = p.inserted
@@ -83,7 +83,7 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	case first:
 	case !changed:
 		p.missed = p.strategy != strategyNone
-	case r.lease != p.lease:
+	case r.Lease != p.lease:
 		// The lease duration changed, and the renewal interval with it. Discard the estimate.
 		p.low = 0
 		p.high = 0
@@ -102,11 +102,11 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 		p.lastPoll = now.Mono
 	}
 	if first || changed {
-		p.version = r.version
-		p.lease = r.lease
+		p.version = r.Version
+		p.lease = r.Lease
 		p.stamp = 0
-		if age >= 0 && age <= r.lease/2 {
-			p.stamp = r.sent
+		if age >= 0 && age <= r.Lease/2 {
+			p.stamp = r.Sent
 		}
 	}
 	return changed

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 // Release stops the heartbeat and frees the lock if this lease still owns it. Stop the
@@ -173,8 +175,8 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 
 // resolveRelease determines the outcome of a rejected release from the current item.
 func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
-	r, err := decode(item)
-	notOurs := err == nil && r.exists && (r.owner != l.owner || r.token != l.token)
+	r, err := lockitem.Decode(item)
+	notOurs := err == nil && r.Exists && (r.Owner != l.owner || r.Token != l.token)
 	if notOurs && l.alreadyReleased(w, item, &r) {
 		l.wrote(w, item)
 		return releaseFinal, nil
@@ -198,10 +200,10 @@ func (l *Lease) alreadyReleased(w *Write, item Item, r *record) bool {
 	if l.ext != nil {
 		return l.ext.Landed(*w, item)
 	}
-	if !r.held() && r.token == l.token {
+	if !r.Held() && r.Token == l.token {
 		return true
 	}
 	ended := l.endedError()
 	running := (ended == nil || ended.Reason == ReasonReleased) && l.remaining(l.t.clock.Now()) > 0
-	return l.releaseResponseLost && running && r.token > l.token
+	return l.releaseResponseLost && running && r.Token > l.token
 }

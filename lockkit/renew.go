@@ -11,6 +11,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 // Renew renews the lease immediately. Call it before a step that needs a full lease.
@@ -256,21 +257,21 @@ func (l *Lease) rejectionError(w *Write, item Item) error {
 // stillHeld returns the item's record version if the item shows that this lease holds the lock.
 // Otherwise it ends the lease and returns the reason.
 func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
-	r, err := decode(item)
-	_, known := l.versions.sent(r.version)
+	r, err := lockitem.Decode(item)
+	_, known := l.versions.sent(r.Version)
 	switch {
 	case err != nil:
 		return "", l.end(ReasonTakenOver, "the item is no longer a lock: "+err.Error(), nil)
-	case !r.exists:
+	case !r.Exists:
 		return "", l.end(ReasonDeleted, "the lock item was deleted", nil)
-	case !r.held():
+	case !r.Held():
 		return "", l.end(ReasonTakenOver, "the lock was released by another process", nil)
-	case r.owner != l.owner || r.token != l.token:
-		return "", l.end(ReasonTakenOver, fmt.Sprintf("held by %s with token %d", formatHolder(r.holder), r.token), nil)
+	case r.Owner != l.owner || r.Token != l.token:
+		return "", l.end(ReasonTakenOver, fmt.Sprintf("held by %s with token %d", formatHolder(r.Holder), r.Token), nil)
 	case !known:
 		return "", l.end(ReasonTakenOver, "another writer changed the record version", nil)
 	}
-	return r.version, nil
+	return r.Version, nil
 }
 
 // confirm records that DynamoDB has stored a record version. The lease is then measured from the

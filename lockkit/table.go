@@ -16,6 +16,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 // Limits of a lease duration, which must be a whole number of milliseconds.
@@ -163,7 +164,7 @@ func WithClockExpiry(maxSkew time.Duration) Option {
 // reported by the first acquire.
 //
 // Each lock is one item. Its partition key is "LOCK#" followed by the lock name, and its sort
-// key, if any, is "LOCK". See [AttrType] for the attributes.
+// key, if any, is "LOCK".
 //
 // The client needs dynamodb:UpdateItem and dynamodb:GetItem on the table. Fenced writes also
 // need dynamodb:ConditionCheckItem and the permissions for their own items. Use the
@@ -201,7 +202,7 @@ func (c *config) check(client Client, table string) error {
 	errs.expect(table == "" || isTable(table), "invalid table name %q: must be a table ARN or 3 to 255 letters, digits, underscores, hyphens and periods", table)
 	errs.expect(c.partitionKey != "", "partition key name must not be empty: pass an attribute name, such as \"pk\", to WithKeys")
 
-	names := reserved()
+	names := lockitem.Reserved()
 	for _, name := range []string{c.partitionKey, c.sortKey, c.ttl} {
 		errs.expect(name == "" || !slices.Contains(names, name), "attribute %q is already in use: the key and TTL attributes must differ from each other and from the lock's attributes", name)
 		names = append(names, name)
@@ -292,8 +293,8 @@ func checkName(name string) error {
 }
 
 func checkLabel(label string) error {
-	if n := utf8.RuneCountInString(label); n > maxLabel || !utf8.ValidString(label) {
-		return fmt.Errorf("invalid holder label (%d characters): must be valid UTF-8 and at most %d characters", n, maxLabel)
+	if n := utf8.RuneCountInString(label); n > lockitem.MaxLabel || !utf8.ValidString(label) {
+		return fmt.Errorf("invalid holder label (%d characters): must be valid UTF-8 and at most %d characters", n, lockitem.MaxLabel)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -221,10 +222,10 @@ func TestTracerMarksBenignErrors(t *testing.T) {
 		locks := w.process(lockkit.WithTracer(x))
 		l := w.acquire(locks, lockkit.Extend(&ticker{tick: "100"}))
 		_, _ = w.process(lockkit.WithTracer(x)).TryAcquire(t.Context(), name, lease) // fails with ErrHeld
-		w.putItem(with(w.item(), lockkit.AttrPending, n("101")))
+		w.putItem(with(w.item(), lockitem.AttrPending, n("101")))
 		_ = l.Release(t.Context()) // rejected by the extension
 		item := w.item()
-		delete(item, lockkit.AttrPending)
+		delete(item, lockitem.AttrPending)
 		w.putItem(item)
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole})
 		time.Sleep(lease/3 + time.Millisecond)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -285,12 +286,12 @@ func (e stepper) Add(w lockkit.Write) lockkit.Addition {
 	}
 	return lockkit.Addition{
 		Condition: "attribute_not_exists(#step) OR #step < :step", Set: []string{"#step = :step"},
-		Names: map[string]string{"#step": lockkit.AttrStep}, Values: map[string]types.AttributeValue{":step": n(e.step)},
+		Names: map[string]string{"#step": lockitem.AttrStep}, Values: map[string]types.AttributeValue{":step": n(e.step)},
 	}
 }
 
 func (e stepper) hasStep(item lockkit.Item) bool {
-	v, ok := item[lockkit.AttrStep].(*types.AttributeValueMemberN)
+	v, ok := item[lockitem.AttrStep].(*types.AttributeValueMemberN)
 	return ok && v.Value >= e.step
 }
 

@@ -97,8 +97,8 @@ func (w *world) closes(id string) []int64 {
 func (w *world) takeOver() {
 	w.t.Helper()
 	item := w.db.Item("locks", map[string]types.AttributeValue{"pk": orders.Text("LOCK#" + functions.OrderSweeper.Name), "sk": orders.Text("LOCK")})
-	item[lockkit.AttrOwner], item[lockkit.AttrVersion] = orders.Text("other"), orders.Text("other")
-	item[lockkit.AttrFence] = orders.Number(time.Now().Add(time.Hour).UnixMilli())
+	item["owner"], item["rvn"] = orders.Text("other"), orders.Text("other")
+	item["fence"] = orders.Number(time.Now().Add(time.Hour).UnixMilli())
 	if err := w.db.Put("locks", item); err != nil {
 		w.t.Fatal(err)
 	}

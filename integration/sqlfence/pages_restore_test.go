@@ -11,7 +11,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -56,7 +56,7 @@ func TestSQLPagesDetectsRestoreToBeforeTick(t *testing.T) {
 	clearCursor := func(c counter) { c.must(c.controls.ClearCursor(c.T.Context(), c.look(billing.Name))) }
 	earlierRelease := func(c counter) { // its edit drops the fields that it does not know
 		item := c.Lock(billing.Name)
-		delete(item[lockkit.AttrCursor].(*types.AttributeValueMemberM).Value, "loop")
+		delete(item[lockitem.AttrCursor].(*types.AttributeValueMemberM).Value, "loop")
 		c.Put("locks", item)
 	}
 	for name, tc := range map[string]struct {

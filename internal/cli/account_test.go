@@ -20,6 +20,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/internal/repo/accounttest"
@@ -285,8 +286,8 @@ func (a *testAccount) BackdateHeartbeat(name string, ago time.Duration) {
 		a.tb.Fatal(err)
 	}
 	item := a.DB.Item(testTable, key)
-	item[lockkit.AttrAt] = &types.AttributeValueMemberM{Value: lockkit.Item{
-		"owner": item[lockkit.AttrOwner],
+	item[lockitem.AttrAt] = &types.AttributeValueMemberM{Value: lockkit.Item{
+		"owner": item[lockitem.AttrOwner],
 		"ms":    &types.AttributeValueMemberN{Value: strconv.FormatInt(time.Now().Add(-ago).UnixMilli(), 10)},
 	}}
 	if err := a.DB.Put(testTable, item); err != nil {

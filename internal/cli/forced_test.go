@@ -7,9 +7,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/schedule"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -36,7 +36,7 @@ func testForcedRunInterval(t *testing.T) {
 		t.Fatal(err)
 	}
 	item := w.DB.Item(testTable, key)
-	item[lockkit.AttrGap] = &types.AttributeValueMemberN{Value: "17500000001760000000"}
+	item[lockitem.AttrGap] = &types.AttributeValueMemberN{Value: "17500000001760000000"}
 	if err := w.DB.Put(testTable, item); err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -32,30 +33,30 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	owner := rand.Text()
 	now := time.Now().UnixMilli()
 	w := newLockWrite()
-	w.set(lockkit.AttrType, attribute.String("LOCK"))
-	w.set(lockkit.AttrOwner, attribute.String(owner))
-	w.set(lockkit.AttrVersion, attribute.String(rand.Text()))
-	w.set(lockkit.AttrLease, attribute.Number(lease.Milliseconds()))
-	w.set(lockkit.AttrAt, &types.AttributeValueMemberM{Value: lockkit.Item{"owner": attribute.String(owner), "ms": attribute.Number(now)}})
-	w.assign(lockkit.AttrFence, "if_not_exists(#"+lockkit.AttrFence+", :base) + :one")
+	w.set(lockitem.AttrType, attribute.String("LOCK"))
+	w.set(lockitem.AttrOwner, attribute.String(owner))
+	w.set(lockitem.AttrVersion, attribute.String(rand.Text()))
+	w.set(lockitem.AttrLease, attribute.Number(lease.Milliseconds()))
+	w.set(lockitem.AttrAt, &types.AttributeValueMemberM{Value: lockkit.Item{"owner": attribute.String(owner), "ms": attribute.Number(now)}})
+	w.assign(lockitem.AttrFence, "if_not_exists(#"+lockitem.AttrFence+", :base) + :one")
 	w.values[":base"] = attribute.Number(now)
 	w.values[":one"] = attribute.Number(1)
 	if label == "" {
-		w.drop(lockkit.AttrHolder)
+		w.drop(lockitem.AttrHolder)
 	} else {
-		w.set(lockkit.AttrHolder, attribute.String(label))
+		w.set(lockitem.AttrHolder, attribute.String(label))
 	}
-	w.drop(lockkit.AttrUntil)
-	w.drop(lockkit.AttrRun)
+	w.drop(lockitem.AttrUntil)
+	w.drop(lockitem.AttrRun)
 
 	attributes, err := w.send(ctx, client, table, name)
 	if err != nil {
 		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: %w", name, table, err)
 	}
 
-	fence, ok := attributes[lockkit.AttrFence].(*types.AttributeValueMemberN)
+	fence, ok := attributes[lockitem.AttrFence].(*types.AttributeValueMemberN)
 	if !ok {
-		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: response has no numeric %s attribute", name, table, lockkit.AttrFence)
+		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: response has no numeric %s attribute", name, table, lockitem.AttrFence)
 	}
 	token, err = strconv.ParseInt(fence.Value, 10, 64)
 	if err != nil {
@@ -69,10 +70,10 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 // If the lock item does not exist, SimulateRelease creates a free lock. Use it only in tests.
 func SimulateRelease(ctx context.Context, client *dynamodb.Client, table, name string) error {
 	w := newLockWrite()
-	w.set(lockkit.AttrType, attribute.String("LOCK"))
-	w.assign(lockkit.AttrFence, "if_not_exists(#"+lockkit.AttrFence+", :base)")
+	w.set(lockitem.AttrType, attribute.String("LOCK"))
+	w.assign(lockitem.AttrFence, "if_not_exists(#"+lockitem.AttrFence+", :base)")
 	w.values[":base"] = attribute.Number(time.Now().UnixMilli())
-	for _, name := range []string{lockkit.AttrOwner, lockkit.AttrLease, lockkit.AttrHolder, lockkit.AttrAt, lockkit.AttrUntil, lockkit.AttrRun} {
+	for _, name := range []string{lockitem.AttrOwner, lockitem.AttrLease, lockitem.AttrHolder, lockitem.AttrAt, lockitem.AttrUntil, lockitem.AttrRun} {
 		w.drop(name)
 	}
 	if _, err := w.send(ctx, client, table, name); err != nil {

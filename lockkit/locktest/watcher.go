@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -103,7 +104,7 @@ func (w *Watcher) succeeded(owner string) bool {
 // sawItem closes the lock's WaitForRefusal channels if the item shows that another owner holds the
 // lock.
 func (w *Watcher) sawItem(key, item lockkit.Item) {
-	owner, _ := attribute.Text(item[lockkit.AttrOwner])
+	owner, _ := attribute.Text(item[lockitem.AttrOwner])
 	if owner == "" || w.succeeded(owner) {
 		return // the lock is free, or our earlier attempt acquired it
 	}
@@ -123,10 +124,10 @@ func (w *Watcher) sawItem(key, item lockkit.Item) {
 }
 
 // acquirer returns the owner ID if the write is an acquisition. Only acquisitions set
-// lockkit.AttrType. The owner ID comes from the {owner, ms} timestamp that every acquisition
+// lockitem.AttrType. The owner ID comes from the {owner, ms} timestamp that every acquisition
 // writes.
 func acquirer(in *dynamodb.UpdateItemInput) (owner string, ok bool) {
-	if !slices.Contains(slices.Collect(maps.Values(in.ExpressionAttributeNames)), lockkit.AttrType) {
+	if !slices.Contains(slices.Collect(maps.Values(in.ExpressionAttributeNames)), lockitem.AttrType) {
 		return "", false
 	}
 	for _, v := range in.ExpressionAttributeValues {

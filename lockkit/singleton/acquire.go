@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -147,9 +148,9 @@ func takeover(lease *lockkit.Lease, found lockkit.Item) *Takeover {
 	}
 
 	t := &Takeover{Holder: former.Holder, Token: former.Token}
-	r, ok := wire.ReadRecord(found[lockkit.AttrRun])
+	r, ok := wire.ReadRecord(found[lockitem.AttrRun])
 	if !ok || r.Owner != former.Owner { // found may show the item after the acquire moved the record
-		r, ok = wire.ReadRecord(found[lockkit.AttrPrev])
+		r, ok = wire.ReadRecord(found[lockitem.AttrPrev])
 	}
 	if !ok || r.Owner != former.Owner {
 		t.UnknownClient = true

@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
@@ -94,11 +95,11 @@ func (inv *invocation) verifyPartitions(ctx context.Context, claim plan.Claim, f
 			return claim.LeftToOthers()
 		}
 
-		tokens[p], _ = attribute.Integer(item[lockkit.AttrFence])
+		tokens[p], _ = attribute.Integer(item[lockitem.AttrFence])
 		items[p] = item
 		skips[p] = wire.ReadSkips(item)
 
-		if item[lockkit.AttrOwner] != nil {
+		if item[lockitem.AttrOwner] != nil {
 			tokens[p], err = store.Vacate(ctx, name)
 		}
 		if errors.Is(err, lockkit.ErrHeld) {
@@ -156,7 +157,7 @@ func (inv *invocation) decline(err error, res *Result) Outcome {
 // completed the previous run. If two deployments share a table and a job name, each tick runs
 // in only one of them.
 func (inv *invocation) warnIfShared(item lockkit.Item, res *Result) {
-	prev, _ := wire.ReadRecord(item[lockkit.AttrPrev])
+	prev, _ := wire.ReadRecord(item[lockitem.AttrPrev])
 	if own := inv.request.function; own != "" && prev.Function != "" && prev.Function != own {
 		res.warn(fmt.Sprintf("another function, %q, completed tick %s of this job in table %q: if %q belongs to a separate deployment, give it a different job name or lock table",
 			prev.Function, prev.Tick.Format(time.RFC3339Nano), inv.locks.Table(), own))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -39,13 +40,13 @@ func (e ending) completes() bool {
 // addToRelease makes the release record the outcome. After a successful run without a Commit,
 // the release also completes the tick.
 func (e ending) addToRelease(add *wire.Addition, w lockkit.Write) {
-	add.Delete(lockkit.AttrRun)
+	add.Delete(lockitem.AttrRun)
 	if e.record.Outcome == "" {
 		e.plan.WithdrawStart(add)
 		return
 	}
 
-	add.Put(lockkit.AttrPrev, e.record.Value())
+	add.Put(lockitem.AttrPrev, e.record.Value())
 	switch {
 	case e.completes():
 		e.plan.Complete(add)
@@ -70,10 +71,10 @@ func (e ending) addToRelease(add *wire.Addition, w lockkit.Write) {
 	if !e.takesQueued {
 		return
 	}
-	add.Delete(lockkit.AttrPending)
+	add.Delete(lockitem.AttrPending)
 	if e.plan.Kind == plan.Tickless && e.expired.IsZero() {
 		add.Require("attribute_not_exists(#pending) OR #pending <= #tick")
-		add.Names["#tick"] = lockkit.AttrTick
+		add.Names["#tick"] = lockitem.AttrTick
 		return
 	}
 
@@ -99,7 +100,7 @@ func (e ending) wasReleased(w lockkit.Write, item lockkit.Item) bool {
 		return free
 	}
 	// Compare the tick too, because a lease that runs several ticks writes several records.
-	if prev, ok := wire.ReadRecord(item[lockkit.AttrPrev]); ok && prev.Owner == w.Owner {
+	if prev, ok := wire.ReadRecord(item[lockitem.AttrPrev]); ok && prev.Owner == w.Owner {
 		return prev.Outcome == e.record.Outcome && prev.Tick.Equal(e.record.Tick)
 	}
 	done, err := plan.DoneTick(item)
@@ -130,8 +131,8 @@ func (e ending) explainRejectedRelease(w lockkit.Write, item lockkit.Item, clock
 // the job is paused or the holder was asked to stop. A stop request that arrived too late to
 // interrupt a Commit therefore still prevents the next tick.
 func (e ending) addToHandover(add *wire.Addition, w lockkit.Write) {
-	add.Put(lockkit.AttrPrev, e.record.Value())
-	add.Put(lockkit.AttrRun, runningRecord(e.next, e.plan.Spec))
+	add.Put(lockitem.AttrPrev, e.record.Value())
+	add.Put(lockitem.AttrRun, runningRecord(e.next, e.plan.Spec))
 	if e.plan.Kind != plan.Tickless {
 		e.plan.Complete(add)
 	}
@@ -151,8 +152,8 @@ func (e ending) wasHandedOver(w lockkit.Write, item lockkit.Item) bool {
 	if e.next.Tick.IsZero() {
 		return false
 	}
-	run, _ := wire.ReadRecord(item[lockkit.AttrRun])
-	prev, _ := wire.ReadRecord(item[lockkit.AttrPrev])
+	run, _ := wire.ReadRecord(item[lockitem.AttrRun])
+	prev, _ := wire.ReadRecord(item[lockitem.AttrPrev])
 	nextStarted := run.Owner == w.Owner && run.Tick.Equal(e.next.Tick)
 	endRecorded := prev.Owner == w.Owner && prev.Tick.Equal(e.record.Tick)
 	return nextStarted && endRecorded

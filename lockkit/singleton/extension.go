@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
@@ -155,14 +156,14 @@ func (e *extension) Landed(w lockkit.Write, item lockkit.Item) bool {
 func (e *extension) addToAcquire(add *wire.Addition, w lockkit.Write) {
 	e.record.Owner = w.Owner
 	e.record.Started = w.Sent
-	add.Put(lockkit.AttrRun, runningRecord(e.record, e.claim.Spec))
+	add.Put(lockitem.AttrRun, runningRecord(e.record, e.claim.Spec))
 	// If the run attribute exists, the previous holder never released the lock. Move its record
 	// to prev, where a retry of this acquire can still read it. DynamoDB evaluates #run before
 	// this write replaces it.
 	add.Set = append(add.Set, "#prev = if_not_exists(#run, if_not_exists(#prev, :none))")
-	add.Names["#prev"] = lockkit.AttrPrev
+	add.Names["#prev"] = lockitem.AttrPrev
 	add.Values[":none"] = &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{}}
-	add.Delete(lockkit.AttrStop) // any existing stop request was meant for an earlier holder
+	add.Delete(lockitem.AttrStop) // any existing stop request was meant for an earlier holder
 	e.claim.Require(add, w, e.serverTime.read())
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -20,7 +21,7 @@ func TestInvalidFirstStartFailsRun(t *testing.T) {
 			inWorld(t, func(w *world) {
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), firstRun)
 				w.want(res, err, singleton.Failed)
-				w.put(lockkit.Item{lockkit.AttrStart: s("yesterday")})
+				w.put(lockkit.Item{lockitem.AttrStart: s("yesterday")})
 
 				res, err = w.invoke(w.process("a"), spec, w.scheduled(0), mustNotRun(t))
 				w.want(res, err, singleton.Failed)

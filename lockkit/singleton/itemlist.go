@@ -12,7 +12,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -162,8 +162,8 @@ func (l *itemLoop) replacesFailedItem(list itemList, key string) bool {
 	}
 
 	found := l.run.plan.Found
-	crashed := found[lockkit.AttrRun] != nil
-	previous, _ := wire.ReadRecord(found[lockkit.AttrPrev])
+	crashed := found[lockitem.AttrRun] != nil
+	previous, _ := wire.ReadRecord(found[lockitem.AttrPrev])
 	return !crashed && previous.Err != "" && !strings.HasSuffix(previous.Err, itemloop.ExactBlame(key))
 }
 

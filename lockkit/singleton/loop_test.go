@@ -13,6 +13,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -331,7 +332,7 @@ func TestLoopSendsNoMoreRequestsThanCheckpointsAndCommit(t *testing.T) {
 func TestFinishedLoopStoresItsMark(t *testing.T) {
 	y := &story{}
 	got := singletontest.Run(t, shortJob, asProgram(inOrder(y.pages(1, 0), calling(func() error { return err503 }))), dueOn(2))
-	cursor, _ := got.World.Lock("job")[lockkit.AttrCursor].(*types.AttributeValueMemberM)
+	cursor, _ := got.World.Lock("job")[lockitem.AttrCursor].(*types.AttributeValueMemberM)
 	if cursor == nil {
 		t.Fatal("no cursor")
 	}

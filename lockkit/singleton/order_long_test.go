@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/lambdalimit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -90,7 +91,7 @@ func TestWaiterBehindOlderTickRenewsInFullList(t *testing.T) {
 		for range 15 {
 			list.Value = append(list.Value, older(time.Now()))
 		}
-		w.put(lockkit.Item{"_type": s("LOCK"), "fence": n(7), lockkit.AttrWaiting: list})
+		w.put(lockkit.Item{"_type": s("LOCK"), "fence": n(7), lockitem.AttrWaiting: list})
 		var run sync.WaitGroup
 		defer run.Wait()
 		run.Go(func() {

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
@@ -128,7 +129,7 @@ func TestTickOrderNoticesWaiterThatJoinsDuringAcquire(t *testing.T) {
 		until, list := time.Now().Add(time.Minute), &types.AttributeValueMemberL{}
 		join := func(tick time.Duration) {
 			list.Value = append(list.Value, plan.Waiter{Tick: w.due.Add(tick).UnixMilli(), Until: until.UnixMilli()}.Value())
-			w.put(lockkit.Item{lockkit.AttrWaiting: list})
+			w.put(lockkit.Item{lockitem.AttrWaiting: list})
 		}
 		join(3 * time.Second)
 		updates, p := 0, w.process("b")

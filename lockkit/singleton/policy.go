@@ -8,6 +8,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -162,7 +163,7 @@ func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 		p.done = done // the delivered tick is completed, so there is nothing to queue
 		return alive
 	}
-	if _, ours := holderRun(s); !ours || !wire.IsQueueing(s.Item[lockkit.AttrRun]) {
+	if _, ours := holderRun(s); !ours || !wire.IsQueueing(s.Item[lockitem.AttrRun]) {
 		p.queued = false // even if the tick was queued for an earlier holder
 		return alive
 	}
@@ -180,7 +181,7 @@ func (p *queue) enqueue(ctx context.Context, s lockkit.Sighting) bool {
 		Expression: "SET #pending = :tick",
 		Condition: "(attribute_not_exists(#pending) OR #pending < :tick) AND (attribute_not_exists(#tick) OR #tick < :tick) AND " +
 			"(attribute_not_exists(#run.#t) OR #run.#owner <> :owner OR #run.#t < :tick)",
-		Names:  map[string]string{"#pending": lockkit.AttrPending, "#tick": lockkit.AttrTick, "#run": lockkit.AttrRun, "#t": wire.KeyRunTick},
+		Names:  map[string]string{"#pending": lockitem.AttrPending, "#tick": lockitem.AttrTick, "#run": lockitem.AttrRun, "#t": wire.KeyRunTick},
 		Values: lockkit.Item{":tick": attribute.Number(p.tick.Time.UnixMilli())},
 	})
 	if err != nil {
@@ -193,14 +194,14 @@ func (p *queue) enqueue(ctx context.Context, s lockkit.Sighting) bool {
 	}
 
 	p.queued = false
-	if owner, ok := attribute.Text(rejected[lockkit.AttrOwner]); !ok || owner != s.Owner {
+	if owner, ok := attribute.Text(rejected[lockitem.AttrOwner]); !ok || owner != s.Owner {
 		return false // the holder has changed or released
 	}
 	p.notified = s.Owner
 
 	// The pending attribute remains set while its tick is running.
 	pending, err := plan.PendingTick(rejected, p.contender.serverTime.read().Now)
-	run, ours := wire.ReadRecord(rejected[lockkit.AttrRun])
+	run, ours := wire.ReadRecord(rejected[lockitem.AttrRun])
 	running := ours && run.Owner == s.Owner && !run.Tick.Before(p.tick.Time)
 	p.queued = err == nil && !pending.Before(p.tick.Time) && !running
 	return true
@@ -253,7 +254,7 @@ func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 // because the prev record does not change while the holder runs its tick.
 func (p *supersede) mayStop(s lockkit.Sighting) bool {
 	run, ours := holderRun(s)
-	before, _ := wire.ReadRecord(s.Item[lockkit.AttrPrev])
+	before, _ := wire.ReadRecord(s.Item[lockitem.AttrPrev])
 	runsOlderTick := !p.tick.Time.IsZero() && !run.Tick.IsZero() && run.Tick.Before(p.tick.Time)
 	return ours && runsOlderTick && before.Outcome != string(Stopped)
 }
@@ -263,7 +264,7 @@ func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
 		Expression: "SET #stop = :stop",
 		Condition:  "#run.#t < :tick AND (attribute_not_exists(#stop.#token) OR #stop.#token <> :token)",
 		Names: map[string]string{
-			"#run": lockkit.AttrRun, "#t": wire.KeyRunTick, "#stop": lockkit.AttrStop, "#token": wire.KeyToken,
+			"#run": lockitem.AttrRun, "#t": wire.KeyRunTick, "#stop": lockitem.AttrStop, "#token": wire.KeyToken,
 		},
 		Values: lockkit.Item{
 			":tick": attribute.Number(p.tick.Time.UnixMilli()), ":stop": wire.Stop{Token: s.Token, Tick: p.tick.Time}.Value(),
@@ -271,7 +272,7 @@ func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
 	})
 
 	p.err = err
-	stop, _ := wire.ReadStop(rejected[lockkit.AttrStop])
+	stop, _ := wire.ReadStop(rejected[lockitem.AttrStop])
 	switch {
 	case err != nil:
 		p.stopRequested = true
@@ -306,8 +307,8 @@ func (c *contender) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wire.
 		return nil, err
 	}
 	u.Condition = "#owner = :owner AND #fence = :token AND " + u.Condition
-	u.Names["#owner"] = lockkit.AttrOwner
-	u.Names["#fence"] = lockkit.AttrFence
+	u.Names["#owner"] = lockitem.AttrOwner
+	u.Names["#fence"] = lockitem.AttrFence
 	u.Values[":owner"] = attribute.String(s.Owner)
 	u.Values[":token"] = attribute.Number(s.Token)
 	u.Timeout = min(s.Lease/3, wire.Timeout)
@@ -322,7 +323,7 @@ func (c *contender) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wire.
 // holderRun returns the holder's run record. It reports false if the holder is a different kind
 // of lock client, in which case any record on the item is stale.
 func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
-	r, ok = wire.ReadRecord(s.Item[lockkit.AttrRun])
+	r, ok = wire.ReadRecord(s.Item[lockitem.AttrRun])
 	if !ok || r.Owner != s.Owner {
 		return wire.Record{}, false
 	}

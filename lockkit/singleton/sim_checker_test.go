@@ -7,6 +7,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -336,10 +337,10 @@ func readState(item lockkit.Item) lockState {
 		return time.Time{}
 	}
 	l := lockState{
-		exists: item != nil, owner: textIn(item[lockkit.AttrOwner]), version: textIn(item[lockkit.AttrVersion]),
-		token: numberIn(item[lockkit.AttrFence]), step: numberIn(item[lockkit.AttrStep]),
-		lease: time.Duration(numberIn(item[lockkit.AttrLease])) * time.Millisecond,
-		tick:  at(item[lockkit.AttrTick]), pending: at(item[lockkit.AttrPending]),
+		exists: item != nil, owner: textIn(item[lockitem.AttrOwner]), version: textIn(item[lockitem.AttrVersion]),
+		token: numberIn(item[lockitem.AttrFence]), step: numberIn(item[lockitem.AttrStep]),
+		lease: time.Duration(numberIn(item[lockitem.AttrLease])) * time.Millisecond,
+		tick:  at(item[lockitem.AttrTick]), pending: at(item[lockitem.AttrPending]),
 	}
 	in := func(attribute, key string) types.AttributeValue {
 		m, ok := item[attribute].(*types.AttributeValueMemberM)
@@ -348,11 +349,11 @@ func readState(item lockkit.Item) lockState {
 		}
 		return m.Value[key]
 	}
-	l.cursor, l.cursorTick = textIn(in(lockkit.AttrCursor, "data")), at(in(lockkit.AttrCursor, "tick"))
-	l.paused, l.until = item[lockkit.AttrPaused] != nil, at(in(lockkit.AttrPaused, "until"))
-	l.stop, l.stopTick = numberIn(in(lockkit.AttrStop, "token")), at(in(lockkit.AttrStop, "tick"))
-	l.runTick, l.prevTick = at(in(lockkit.AttrRun, "t")), at(in(lockkit.AttrPrev, "t"))
-	l.runOwner, l.prevOwner, l.prevOutcome = textIn(in(lockkit.AttrRun, "owner")), textIn(in(lockkit.AttrPrev, "owner")), textIn(in(lockkit.AttrPrev, "o"))
+	l.cursor, l.cursorTick = textIn(in(lockitem.AttrCursor, "data")), at(in(lockitem.AttrCursor, "tick"))
+	l.paused, l.until = item[lockitem.AttrPaused] != nil, at(in(lockitem.AttrPaused, "until"))
+	l.stop, l.stopTick = numberIn(in(lockitem.AttrStop, "token")), at(in(lockitem.AttrStop, "tick"))
+	l.runTick, l.prevTick = at(in(lockitem.AttrRun, "t")), at(in(lockitem.AttrPrev, "t"))
+	l.runOwner, l.prevOwner, l.prevOutcome = textIn(in(lockitem.AttrRun, "owner")), textIn(in(lockitem.AttrPrev, "owner")), textIn(in(lockitem.AttrPrev, "o"))
 	return l
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/deployed/driver"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -200,7 +201,7 @@ func (w *rowsWorld) forgeContinuation(s rowsStep) {
 // has lost its lock.
 func (w *rowsWorld) presentToken(ctx context.Context, run *singleton.Run) {
 	lease, _ := lockkit.LeaseFromContext(ctx)
-	if textIn(w.Lock(lease.Name())[lockkit.AttrOwner]) != lease.Owner() {
+	if textIn(w.Lock(lease.Name())[lockitem.AttrOwner]) != lease.Owner() {
 		return
 	}
 	for _, customer := range rowsCustomers {

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -329,9 +330,9 @@ func (w *simWorld) control(ctx context.Context, c simControl) {
 		if c.For > 0 {
 			pause["until"] = n(now.Add(c.For).UnixMilli())
 		}
-		next[lockkit.AttrPaused] = &types.AttributeValueMemberM{Value: pause}
+		next[lockitem.AttrPaused] = &types.AttributeValueMemberM{Value: pause}
 	case controlResume:
-		delete(next, lockkit.AttrPaused)
+		delete(next, lockitem.AttrPaused)
 	case controlStop, controlStopFormer:
 		if held.owner == "" {
 			return
@@ -340,7 +341,7 @@ func (w *simWorld) control(ctx context.Context, c simControl) {
 		if c.Kind == controlStopFormer {
 			token--
 		}
-		next[lockkit.AttrStop] = &types.AttributeValueMemberM{Value: lockkit.Item{"token": n(token), "by": s("operator")}}
+		next[lockitem.AttrStop] = &types.AttributeValueMemberM{Value: lockkit.Item{"token": n(token), "by": s("operator")}}
 	case controlRelease:
 		if held.owner != "" {
 			w.release(ctx)

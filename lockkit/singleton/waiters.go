@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/lambdalimit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -93,14 +94,14 @@ func listWaiter(item lockkit.Item, own plan.Waiter, previous []plan.Waiter, now 
 		path := fmt.Sprintf("#waiting[%d]", slot)
 		return wire.Update{
 			Expression: "SET " + path + " = :own", Condition: path + " = :seen",
-			Names: map[string]string{"#waiting": lockkit.AttrWaiting}, Values: lockkit.Item{":own": own.Value(), ":seen": entries[slot]},
+			Names: map[string]string{"#waiting": lockitem.AttrWaiting}, Values: lockkit.Item{":own": own.Value(), ":seen": entries[slot]},
 		}
 	}
 
 	return wire.Update{
 		Expression: "SET #waiting = list_append(if_not_exists(#waiting, :none), :own)",
 		Condition:  "attribute_exists(#fence) AND (attribute_not_exists(#waiting) OR size(#waiting) < :max)",
-		Names:      map[string]string{"#waiting": lockkit.AttrWaiting, "#fence": lockkit.AttrFence},
+		Names:      map[string]string{"#waiting": lockitem.AttrWaiting, "#fence": lockitem.AttrFence},
 		Values: lockkit.Item{
 			":none": &types.AttributeValueMemberL{Value: []types.AttributeValue{}}, ":max": attribute.Number(maxWaiters),
 			":own": &types.AttributeValueMemberL{Value: []types.AttributeValue{own.Value()}},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	opscheck "github.com/solotick/solotick/internal/ops/check"
@@ -16,7 +17,6 @@ import (
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/internal/toolkit/show"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -66,7 +66,7 @@ func TestScanStatusWhyAndObserverAgree(t *testing.T) {
 		"no layer":              {func(s *neighbors) { delete(s.deploy("bad", "{}", true), "Layers") }, "blocked", "layer is missing", "layer is missing"},
 		"corrupt lock": {func(s *neighbors) {
 			s.deploy("bad", "{}", true)
-			s.corrupt(badLock, lockkit.AttrFence, attribute.String("x"))
+			s.corrupt(badLock, lockitem.AttrFence, attribute.String("x"))
 		}, "blocked", "attribute _type", "its lock item is invalid"},
 		"rejected invocation": {func(s *neighbors) {
 			s.deploy("bad", longSpec, true)

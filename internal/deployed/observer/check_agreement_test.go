@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -104,7 +105,7 @@ func (s *sharedState) hold(name string, heartbeat time.Time) {
 	key, err := s.Locks.Key(name)
 	s.Must(err)
 	item := s.DB.Item(installation.Name, key)
-	item[lockkit.AttrAt] = &types.AttributeValueMemberM{Value: lockkit.Item{"owner": item[lockkit.AttrOwner], "ms": attribute.Number(heartbeat.UnixMilli())}}
+	item[lockitem.AttrAt] = &types.AttributeValueMemberM{Value: lockkit.Item{"owner": item[lockitem.AttrOwner], "ms": attribute.Number(heartbeat.UnixMilli())}}
 	s.Must(s.DB.Put(installation.Name, item))
 }
 

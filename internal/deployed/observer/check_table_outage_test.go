@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/ops/change"
@@ -23,7 +24,6 @@ import (
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -247,7 +247,7 @@ func TestDueTicksOfOtherJobsAreOnlyListed(t *testing.T) {
 		a.Account.Rules["disabled"]["State"] = "DISABLED"
 		a.Account.Rules["rescheduled"]["ScheduleExpression"] = hourlyCron
 		a.Account.Functions["redeployed"]["LastModified"] = midnight.Add(lostTick + time.Minute).UTC().Format("2006-01-02T15:04:05.000-0700")
-		a.corrupt(lock("corrupt"), lockkit.AttrFence, attribute.String("x"))
+		a.corrupt(lock("corrupt"), lockitem.AttrFence, attribute.String("x"))
 		takes := func(d time.Duration) singleton.Work {
 			return func(ctx context.Context, _ *singleton.Run) error {
 				wait.For(ctx, d)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/repo/conflicts"
 	"github.com/solotick/solotick/internal/repo/simulation"
@@ -88,7 +89,7 @@ func TestRepeatedDeliveryDoesNotCloseOpenTick(t *testing.T) {
 	inStack(t, function{spec: nightly(time.Hour, 2), work: paged(3, time.Minute)}, func(s *stack) {
 		until(0)
 		s.DB.Inject(dynamotest.Fault{Operation: "UpdateItem", Kind: dynamotest.FaultDelay, Wait: 2 * time.Second, Match: func(r dynamotest.FaultRequest) bool {
-			return strings.Contains(string(r.Body), lockkit.AttrLease)
+			return strings.Contains(string(r.Body), lockitem.AttrLease)
 		}})
 		if res, _ := s.run(singletontest.At(night)); s.completed(0) {
 			s.Fatalf("outcome %s: the tick is completed, but no partition has written a page", res.Outcome)

@@ -13,10 +13,10 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
@@ -243,7 +243,7 @@ func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 	t.Parallel()
 	inSteppedStack(t, func(s *stepped) {
 		s.poll(0)
-		s.corrupt(weekly.Name, lockkit.AttrOwner, &types.AttributeValueMemberN{Value: "7"})
+		s.corrupt(weekly.Name, lockitem.AttrOwner, &types.AttributeValueMemberN{Value: "7"})
 		s.poll(3*time.Hour, "weekly is overdue")
 	}, weekly)
 }

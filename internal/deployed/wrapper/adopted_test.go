@@ -16,6 +16,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -263,7 +264,7 @@ func TestWaitingTicksRunInOrder(t *testing.T) {
 	}
 	key, _ := locks.Key(name)
 	f.Await("three waiting ticks", func(lambda.Event) bool {
-		list, ok := f.DB.Item(wrappertest.Table, key)[lockkit.AttrWaiting].(*types.AttributeValueMemberL)
+		list, ok := f.DB.Item(wrappertest.Table, key)[lockitem.AttrWaiting].(*types.AttributeValueMemberL)
 		return ok && len(list.Value) >= cap(results)
 	})
 	if err := lease.Release(t.Context()); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -156,9 +157,9 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 		ConditionExpression:       aws.String("#tick = :done"),
 		ExpressionAttributeValues: lockkit.Item{":token": attribute.Number(token), ":done": attribute.Number(done.UnixMilli())},
 		ExpressionAttributeNames: map[string]string{
-			"#fence": lockkit.AttrFence, "#tick": lockkit.AttrTick, "#owner": lockkit.AttrOwner,
-			"#run": lockkit.AttrRun, "#prev": lockkit.AttrPrev, "#stop": lockkit.AttrStop, "#pending": lockkit.AttrPending,
-			"#chain": lockkit.AttrChain, "#retry": lockkit.AttrRetry,
+			"#fence": lockitem.AttrFence, "#tick": lockitem.AttrTick, "#owner": lockitem.AttrOwner,
+			"#run": lockitem.AttrRun, "#prev": lockitem.AttrPrev, "#stop": lockitem.AttrStop, "#pending": lockitem.AttrPending,
+			"#chain": lockitem.AttrChain, "#retry": lockitem.AttrRetry,
 		},
 	}
 
@@ -171,10 +172,10 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 	}
 
 	item := maps.Clone(key)
-	item[lockkit.AttrType] = attribute.String("LOCK")
-	item[lockkit.AttrFence] = attribute.Number(token)
+	item[lockitem.AttrType] = attribute.String("LOCK")
+	item[lockitem.AttrFence] = attribute.Number(token)
 	if !done.IsZero() { // a lock without a completed tick makes this the job's first run
-		item[lockkit.AttrTick] = attribute.Number(done.UnixMilli())
+		item[lockitem.AttrTick] = attribute.Number(done.UnixMilli())
 	}
 	_, err = l.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: in.TableName, Item: item})
 	return errors.Join(err, l.deletePartitions(ctx, spec))

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/state"
 	"github.com/solotick/solotick/lockkit"
@@ -76,7 +77,7 @@ func (p *Playground) raiseToken(ctx context.Context, job string, token int64) er
 		TableName: aws.String(p.Locks), Key: key,
 		UpdateExpression:          aws.String("SET #fence = :token"),
 		ConditionExpression:       aws.String("#fence < :token AND attribute_not_exists(#owner)"),
-		ExpressionAttributeNames:  map[string]string{"#fence": lockkit.AttrFence, "#owner": lockkit.AttrOwner},
+		ExpressionAttributeNames:  map[string]string{"#fence": lockitem.AttrFence, "#owner": lockitem.AttrOwner},
 		ExpressionAttributeValues: lockkit.Item{":token": attribute.Number(token)},
 	})
 	if _, unchanged := errors.AsType[*types.ConditionalCheckFailedException](err); unchanged {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/conditional"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
@@ -138,7 +139,7 @@ func (c *Canary) release(ctx context.Context, held *lockkit.Lease) error {
 	}
 	_, err = c.db.DeleteItem(ctx, &dynamodb.DeleteItemInput{
 		TableName: new(installation.Name), Key: key, ConditionExpression: new("attribute_not_exists(#owner) OR #owner = :own"),
-		ExpressionAttributeNames: map[string]string{"#owner": lockkit.AttrOwner}, ExpressionAttributeValues: lockkit.Item{":own": attribute.String(held.Owner())},
+		ExpressionAttributeNames: map[string]string{"#owner": lockitem.AttrOwner}, ExpressionAttributeValues: lockkit.Item{":own": attribute.String(held.Owner())},
 	})
 	if conditional.Failed(err) {
 		return nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/conditional"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/check/permission"
 	"github.com/solotick/solotick/lockkit"
@@ -184,7 +185,7 @@ func (s *Stack) deleteItem(ctx context.Context, name string) error {
 	in := &dynamodb.DeleteItemInput{TableName: aws.String(s.locks.Table()), Key: s.itemKey(name)}
 	if name == permission.Lock {
 		in.ConditionExpression = aws.String("attribute_not_exists(#owner)")
-		in.ExpressionAttributeNames = map[string]string{"#owner": lockkit.AttrOwner}
+		in.ExpressionAttributeNames = map[string]string{"#owner": lockitem.AttrOwner}
 	}
 	_, err := s.AWS.DynamoDB.DeleteItem(ctx, in)
 	if conditional.Failed(err) {

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -32,7 +33,7 @@ func (l *Locks) List(ctx context.Context) (names []string, partial string, _ err
 			return nil, "", err
 		}
 		for _, item := range page.Items {
-			isHeld[l.nameOf(item, prefix)] = item[lockkit.AttrOwner] != nil
+			isHeld[l.nameOf(item, prefix)] = item[lockitem.AttrOwner] != nil
 		}
 	}
 
@@ -76,7 +77,7 @@ func (l *Locks) scanInput() (in *dynamodb.ScanInput, prefix string) {
 		TableName:                 &l.Table.Name,
 		FilterExpression:          new("begins_with(#pk, :prefix) AND #pk <> :prefix"),
 		ProjectionExpression:      new("#pk, #owner"),
-		ExpressionAttributeNames:  map[string]string{"#pk": l.Table.PartitionKey, "#owner": lockkit.AttrOwner},
+		ExpressionAttributeNames:  map[string]string{"#pk": l.Table.PartitionKey, "#owner": lockitem.AttrOwner},
 		ExpressionAttributeValues: lockkit.Item{":prefix": attribute.String(prefix)},
 	}
 	if sortKey := l.Table.SortKey; sortKey != "" {

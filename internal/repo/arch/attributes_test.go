@@ -26,12 +26,12 @@ func TestEveryLockAttributeIsReservedAndDocumented(t *testing.T) {
 	page, found := read(root+"docs/architecture.md"), 0
 	lockFormat := read(root + "lockkit/format_test.go")
 	jobFormat := read(root + "lockkit/singleton/internal/wire/format_test.go")
-	for _, file := range append(files, root+"lockkit/item.go") {
+	for _, file := range append(files, root+"internal/base/lockitem/lockitem.go") {
 		for _, match := range regexp.MustCompile(`\b[Aa]ttr[A-Z]\w* += "(\w+)"`).FindAllStringSubmatch(read(file), -1) {
 			name := match[1]
 			found++
 			if _, err := lockkit.New(dynamodb.New(dynamodb.Options{}), "locks", lockkit.WithKeys(name, "")); err == nil {
-				t.Errorf("add the attribute %q to reserved in lockkit/item.go", name)
+				t.Errorf("add the attribute %q to lockitem.Reserved", name)
 			}
 			if !strings.Contains(page, "| `"+name+"`") && !strings.Contains(page, ", `"+name+"` |") {
 				t.Errorf("add the attribute %q to the table in docs/architecture.md", name)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -48,7 +49,7 @@ func (s State) OverdueAt() time.Time {
 func hasChain(p wire.Progress) bool { return p.Chain.Within > 0 && !p.Unfinished().IsZero() }
 
 func readChain(s *State, item lockkit.Item, now time.Time) {
-	s.chained = item[lockkit.AttrChain] != nil
+	s.chained = item[lockitem.AttrChain] != nil
 	p, _ := wire.ReadProgress(item, now) // s.Faults already lists invalid attributes
 	if !hasChain(p) {
 		return
@@ -114,6 +115,6 @@ func (c *Controls) changeChain(ctx context.Context, job, op string, change func(
 // condition instead of reading the item first saves a request for all other jobs.
 func (c *Controls) sendUnlessChained(ctx context.Context, job, op string, u wire.Update) (response, error) {
 	u.Condition += " AND attribute_not_exists(#chain)"
-	u.Names["#chain"] = lockkit.AttrChain
+	u.Names["#chain"] = lockitem.AttrChain
 	return c.send(ctx, job, op, u)
 }

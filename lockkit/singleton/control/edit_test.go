@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/runtest"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -149,7 +149,7 @@ func TestMalformedCursorCanBeClearedAndSet(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.stuck()
 		item := w.item()
-		item[lockkit.AttrCursor] = s("malformed")
+		item[lockitem.AttrCursor] = s("malformed")
 		w.put(item)
 		w.must(w.ctl.ClearCursor(w.Context(), w.look()))
 		seen := w.look()
@@ -210,7 +210,7 @@ func TestSkipOfFirstTickRecordsItsWholeInterval(t *testing.T) {
 		spec.ExpectedInterval = time.Hour
 		res, _ := singleton.Do(w.Context(), w.locks(), spec, events.Tick{Time: w.due, Source: events.KindManual}, func(_ context.Context, run *singleton.Run) error { return run.Yield() })
 		w.must(w.skip(w.look(), 0))
-		if gap := *w.look().Gap; res.Since.IsZero() || gap != (control.Gap{From: res.Since, To: w.due}) || w.item()[lockkit.AttrStart] != nil {
+		if gap := *w.look().Gap; res.Since.IsZero() || gap != (control.Gap{From: res.Since, To: w.due}) || w.item()[lockitem.AttrStart] != nil {
 			w.Errorf("gap %v, want one from %s", gap, res.Since)
 		}
 	})

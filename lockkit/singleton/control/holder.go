@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -93,8 +94,8 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #until, #run",
 		Condition:  "#type = :lock AND #owner = :owner AND #fence = :token AND #version = :version",
 		Names: map[string]string{
-			"#type": lockkit.AttrType, "#owner": lockkit.AttrOwner, "#fence": lockkit.AttrFence, "#lease": lockkit.AttrLease,
-			"#version": lockkit.AttrVersion, "#holder": lockkit.AttrHolder, "#at": lockkit.AttrAt, "#until": lockkit.AttrUntil, "#run": lockkit.AttrRun, "#prev": lockkit.AttrPrev,
+			"#type": lockitem.AttrType, "#owner": lockitem.AttrOwner, "#fence": lockitem.AttrFence, "#lease": lockitem.AttrLease,
+			"#version": lockitem.AttrVersion, "#holder": lockitem.AttrHolder, "#at": lockitem.AttrAt, "#until": lockitem.AttrUntil, "#run": lockitem.AttrRun, "#prev": lockitem.AttrPrev,
 		},
 		Values: lockkit.Item{
 			":lock": attribute.String("LOCK"), ":owner": attribute.String(seen.Owner), ":token": attribute.Number(seen.Token),
@@ -126,7 +127,7 @@ func stopRequest(token int64, by string) wire.Update {
 		Expression: "SET #stop = :stop",
 		Condition:  "#type = :lock AND #fence = :token AND #run.#owner = #owner",
 		Names: map[string]string{
-			"#type": lockkit.AttrType, "#fence": lockkit.AttrFence, "#run": lockkit.AttrRun, "#owner": lockkit.AttrOwner, "#stop": lockkit.AttrStop,
+			"#type": lockitem.AttrType, "#fence": lockitem.AttrFence, "#run": lockitem.AttrRun, "#owner": lockitem.AttrOwner, "#stop": lockitem.AttrStop,
 		},
 		Values: lockkit.Item{
 			":lock": attribute.String("LOCK"), ":token": attribute.Number(token), ":stop": wire.Stop{Token: token, By: by}.Value(),

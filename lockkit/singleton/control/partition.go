@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/lockkit"
@@ -147,7 +148,7 @@ func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, c
 	open.Open.Skip = true
 	gap.To = open.Tick
 	err = c.apply(ctx, seen, edit{
-		op: closing.op, set: lockkit.Item{lockkit.AttrCursor: open.Value(), lockkit.AttrGap: gap.Value()},
+		op: closing.op, set: lockkit.Item{lockitem.AttrCursor: open.Value(), lockitem.AttrGap: gap.Value()},
 		applied: func(s State) bool { return s.cursor.Open.Skip },
 	})
 	if err != nil {
@@ -160,7 +161,7 @@ func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, c
 			return nil
 		}
 		return c.apply(ctx, partitions[p], edit{
-			op: closing.op, set: lockkit.Item{lockkit.AttrTick: attribute.Number(open.Tick.UnixMilli())}, remove: []string{lockkit.AttrCursor},
+			op: closing.op, set: lockkit.Item{lockitem.AttrTick: attribute.Number(open.Tick.UnixMilli())}, remove: []string{lockitem.AttrCursor},
 			applied: func(s State) bool { return s.Tick.Equal(open.Tick) },
 		})
 	})
@@ -207,7 +208,7 @@ func (c *Controls) clearOpenCursor(ctx context.Context, seen State, op string) e
 	open = open.Edit("")
 	open.Open.Inherited = ""
 	return c.apply(ctx, seen, edit{
-		op: op, set: lockkit.Item{lockkit.AttrCursor: open.Value()},
+		op: op, set: lockkit.Item{lockitem.AttrCursor: open.Value()},
 		applied: func(s State) bool { return s.Cursor == "" && s.cursor.Open.Inherited == "" },
 	})
 }

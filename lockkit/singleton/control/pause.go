@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -67,7 +68,7 @@ func (c *Controls) pause(ctx context.Context, job string, p Pause, replaces stri
 		// If the pause creates the item, initialize the fencing token to the current Unix time in
 		// milliseconds. An existing token must not change, because the lock may be held.
 		Expression: "SET #type = :lock, #fence = if_not_exists(#fence, :base), #paused = :pause",
-		Names:      map[string]string{"#type": lockkit.AttrType, "#fence": lockkit.AttrFence, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
+		Names:      map[string]string{"#type": lockitem.AttrType, "#fence": lockitem.AttrFence, "#paused": lockitem.AttrPaused, "#id": wire.KeyID},
 		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":base": attribute.Number(now.UnixMilli()), ":pause": wire.Pause(p).Value()},
 	}
 	// If TTL deleted the item, the pause and the last completed tick would be lost.
@@ -156,7 +157,7 @@ func resumeRequest(id string) wire.Update {
 	return wire.Update{
 		Expression: "REMOVE #paused",
 		Condition:  "#type = :lock AND #paused.#id = :id",
-		Names:      map[string]string{"#type": lockkit.AttrType, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
+		Names:      map[string]string{"#type": lockitem.AttrType, "#paused": lockitem.AttrPaused, "#id": wire.KeyID},
 		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":id": attribute.String(id)},
 	}
 }

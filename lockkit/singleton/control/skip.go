@@ -6,6 +6,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -40,21 +41,21 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 	stored := seen.skippedUpTo(tick)
 	e := edit{
 		op:      op,
-		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(tick.UnixMilli()), lockkit.AttrGap: stored.Value()},
-		remove:  []string{lockkit.AttrStart, wire.AttrNoStart, wire.AttrMoved},
+		set:     lockkit.Item{lockitem.AttrTick: attribute.Number(tick.UnixMilli()), lockitem.AttrGap: stored.Value()},
+		remove:  []string{lockitem.AttrStart, wire.AttrNoStart, wire.AttrMoved},
 		applied: func(s State) bool { return s.Tick.Equal(tick) && s.Gap != nil && !s.Gap.To.Before(tick) },
 	}
 	if seen.keepsFinishedLoop() {
 		undone, gap := seen.splitAtLoop(stored, time.Now())
 		e.set[wire.AttrUndone] = undone.Value()
-		e.set[lockkit.AttrGap] = gap.Value()
+		e.set[lockitem.AttrGap] = gap.Value()
 		if gap == (wire.Gap{}) {
-			delete(e.set, lockkit.AttrGap)
+			delete(e.set, lockitem.AttrGap)
 		}
 		e.applied = func(s State) bool { return s.Tick.Equal(tick) && s.undone.Of(seen.CursorTick).Skipped }
 	}
 	if rerun := seen.hasCursor() && !seen.resumesCursor(); !rerun {
-		e.remove = append(e.remove, lockkit.AttrCursor)
+		e.remove = append(e.remove, lockitem.AttrCursor)
 	}
 	if !seen.restart.IsZero() && !seen.restart.After(tick) {
 		e.remove = append(e.remove, wire.AttrRestart)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -29,7 +30,7 @@ func (c *Controls) SelectSkipped(ctx context.Context, seen State, rerunID string
 		return c.fail(seen.Job, op, err)
 	}
 
-	if token, _ := attribute.Integer(item[lockkit.AttrFence]); token == seen.Token && seen.Exists {
+	if token, _ := attribute.Integer(item[lockitem.AttrFence]); token == seen.Token && seen.Exists {
 		skips := wire.ReadSkips(item)
 		skips.RetryID = rerunID
 		skips.Retry = items

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit"
@@ -51,18 +52,18 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	e := seen.startEdit(old.Tick)
 	e.minToken = max(e.minToken, old.Token)
 	if old.resumesCursor() {
-		e.set[lockkit.AttrCursor] = startedAt(old.cursorAt(old.Cursor), old.Tick).Value()
+		e.set[lockitem.AttrCursor] = startedAt(old.cursorAt(old.Cursor), old.Tick).Value()
 	}
 	if len(old.undone) > 0 {
 		e.set[wire.AttrUndone] = old.undone.Discarding(old.rerun).Value() // the rerun is not copied
 	}
 	if old.storedGap != (wire.Gap{}) {
-		e.set[lockkit.AttrGap] = old.storedGap.Value()
+		e.set[lockitem.AttrGap] = old.storedGap.Value()
 	}
 	if !old.Stated.IsZero() {
 		e.set[wire.AttrStated] = attribute.Number(old.Stated.UnixMilli())
 	}
-	e.remove = append(e.remove, wire.AttrUndone, lockkit.AttrGap, wire.AttrStated) // a moved lock has outdated values
+	e.remove = append(e.remove, wire.AttrUndone, lockitem.AttrGap, wire.AttrStated) // a moved lock has outdated values
 
 	return c.apply(ctx, seen, e)
 }
@@ -112,8 +113,8 @@ func (c *Controls) checkStart(seen State, at time.Time) error {
 func (s State) startEdit(at time.Time) edit {
 	e := edit{
 		op:      opStart,
-		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(at.UnixMilli())},
-		remove:  []string{lockkit.AttrStart, wire.AttrNoStart, wire.AttrMoved},
+		set:     lockkit.Item{lockitem.AttrTick: attribute.Number(at.UnixMilli())},
+		remove:  []string{lockitem.AttrStart, wire.AttrNoStart, wire.AttrMoved},
 		applied: func(s State) bool { return s.HasStart() && s.Tick.Equal(at) },
 	}
 	if first := s.NoStart.First; !first.IsZero() && !at.Equal(s.Tick) { // until a tick completes, the wait explains its delay
@@ -126,9 +127,9 @@ func (s State) startEdit(at time.Time) edit {
 	switch {
 	case !s.resumesCursor():
 	case s.CursorTick.After(at):
-		e.set[lockkit.AttrCursor] = startedAt(s.cursorAt(s.Cursor), at).Value()
+		e.set[lockitem.AttrCursor] = startedAt(s.cursorAt(s.Cursor), at).Value()
 	default:
-		e.remove = append(e.remove, lockkit.AttrCursor)
+		e.remove = append(e.remove, lockitem.AttrCursor)
 	}
 	if !s.restart.After(at) {
 		e.remove = append(e.remove, wire.AttrRestart)
@@ -140,8 +141,8 @@ func (s State) startEdit(at time.Time) edit {
 	endsHere := last.Tick.After(s.Tick) && !last.Tick.After(at)
 	if endsHere && last.Outcome != outcomes.NoStart {
 		settled := wire.Record{Owner: last.Owner, Started: last.Started, Ended: cmp.Or(last.Ended, last.Started), Outcome: outcomes.Completed}
-		e.set[lockkit.AttrPrev] = settled.Value()
-		e.remove = append(e.remove, lockkit.AttrRun)
+		e.set[lockitem.AttrPrev] = settled.Value()
+		e.remove = append(e.remove, lockitem.AttrRun)
 	}
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/lockkit"
@@ -48,7 +49,7 @@ func promptOf(d events.Detail) (prompt, bool) {
 type target struct {
 	name string
 	item lockkit.Item
-	lock lockkit.Reading
+	lock lockitem.Record
 	tick events.Tick // selects the partition
 }
 
@@ -65,7 +66,7 @@ func decide(p wire.Progress, t target, why prompt, firstDelay time.Duration, now
 		invocations += p.Chain.Deliveries
 	}
 
-	last, _ := wire.ReadRecord(t.item[lockkit.AttrPrev])
+	last, _ := wire.ReadRecord(t.item[lockitem.AttrPrev])
 	switch {
 	case t.phase(p, now) != phase.Ready, p.WaitsForStart(t.item):
 		return retry, false

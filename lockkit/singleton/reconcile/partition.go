@@ -29,7 +29,7 @@ func (r *Reconciler) continuePartitions(ctx context.Context, j Job, p wire.Progr
 			return err
 		}
 		t := target{name: name, item: item, tick: events.Tick{Partitioned: true, Partition: partition}}
-		t.lock, err = r.store.Locks.Read(name, item)
+		t.lock, err = wire.ReadLock(r.store.Locks, name, item)
 		if err != nil {
 			return err
 		}

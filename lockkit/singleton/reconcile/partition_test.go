@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -260,7 +260,7 @@ func (s *stack) beforeNextAcquire(apply func() error) {
 	// Delay the acquire, so that only its condition can notice the change. After an error, the run
 	// would read the item again.
 	s.DB.Inject(locktest.Fault{Kind: locktest.FaultDelay, Wait: time.Second, Match: func(r locktest.FaultRequest) bool {
-		return bytes.Contains(r.Body, []byte(lockkit.AttrLease))
+		return bytes.Contains(r.Body, []byte(lockitem.AttrLease))
 	}})
 	time.Sleep(time.Second)
 
@@ -311,7 +311,7 @@ func TestRerunResumesItsFinalHandler(t *testing.T) {
 			s.ok(checkPages(s.World, night, 1))
 			s.want(rerun, singleton.Completed)
 			s.ok(checkTick(s.World, night, 1, 1))
-			if n, item := counter(s.World, night, "half"), s.Lock(name); n != 1 || item[lockkit.AttrCursor] != nil || item[lockkit.AttrGap] != nil {
+			if n, item := counter(s.World, night, "half"), s.Lock(name); n != 1 || item[lockitem.AttrCursor] != nil || item[lockitem.AttrGap] != nil {
 				t.Errorf("%s: got %d writes and item %v, want 1 write, no cursor and no gap", ending, n, item)
 			}
 

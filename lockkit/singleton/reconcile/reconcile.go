@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -137,7 +138,7 @@ func (r *Reconciler) reconcile(ctx context.Context, j Job, why prompt, next newT
 	}
 	if err == nil && !awaitsPartitions(p) {
 		t := target{name: j.Name, item: p.Item}
-		t.lock, err = r.store.Locks.Read(j.Name, p.Item)
+		t.lock, err = wire.ReadLock(r.store.Locks, j.Name, p.Item)
 		if err == nil {
 			err = r.attempt(ctx, j, p, t, why)
 		}
@@ -169,7 +170,7 @@ func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, t targ
 	if !invoke {
 		return nil
 	}
-	switch err := r.store.Swap(ctx, t.name, t.item, lockkit.Item{lockkit.AttrRetry: retry.Value()}); {
+	switch err := r.store.Swap(ctx, t.name, t.item, lockkit.Item{lockitem.AttrRetry: retry.Value()}); {
 	case errors.Is(err, wire.ErrConflict):
 		return nil // another reconciler made this attempt, or the tick is completed
 	case err != nil:

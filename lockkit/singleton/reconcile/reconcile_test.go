@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -301,7 +301,7 @@ func TestRemovingFinishWithinRestoresTwoRequests(t *testing.T) {
 			s.update(func() { s.fn.spec.FinishWithin = 0 })
 		}
 		time.Sleep(time.Minute)
-		if len(s.Requests()) != 6 || s.Lock(name)[lockkit.AttrChain] != nil {
+		if len(s.Requests()) != 6 || s.Lock(name)[lockitem.AttrChain] != nil {
 			t.Errorf("requests %v, item %v", s.Requests(), s.Lock(name))
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/internal/schedule"
@@ -67,7 +68,7 @@ func (r *Reconciler) readUpstream(ctx context.Context, j Job) (u upstream, _ err
 		u.gaps = append(u.gaps, wire.ReadGaps(item)...)
 		u.busy = u.busy || r.stillRuns(name, item, done)
 
-		last, _ := wire.ReadRecord(item[lockkit.AttrPrev])
+		last, _ := wire.ReadRecord(item[lockitem.AttrPrev])
 		completedTick := last.Outcome == outcomes.Completed && last.Tick.Equal(done)
 		if completedTick && last.Ended.After(j.Deployed) {
 			starts = append(starts, intervalStart(item, done))
@@ -88,9 +89,9 @@ func (r *Reconciler) readUpstream(ctx context.Context, j Job) (u upstream, _ err
 
 // stillRuns applies [phase.Lock.Finishing] to a job's item.
 func (r *Reconciler) stillRuns(name string, item lockkit.Item, done time.Time) bool {
-	lock, err := r.store.Locks.Read(name, item)
-	run, _ := wire.ReadRecord(item[lockkit.AttrRun])
-	heartbeat := phase.Lock{Held: lock.Owner != "", Renewed: lock.Sent, Lease: lock.Lease}
+	lock, err := wire.ReadLock(r.store.Locks, name, item)
+	run, _ := wire.ReadRecord(item[lockitem.AttrRun])
+	heartbeat := phase.Lock{Held: lock.Owner != "", Renewed: lock.SentAt(), Lease: lock.Lease}
 	return err == nil && run.Owner == lock.Owner && heartbeat.Finishing(run.Tick, done, time.Now())
 }
 

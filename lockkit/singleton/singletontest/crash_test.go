@@ -13,10 +13,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
@@ -79,7 +79,7 @@ func overwriting(ctx context.Context, client *dynamodb.Client, run *singleton.Ru
 
 func sentByTheNewest(w *singletontest.World) error {
 	by, _ := w.DB.Item(bills, billOf(w.Completed(spec.Name)))["by"].(*types.AttributeValueMemberN)
-	newest, _ := w.Lock(spec.Name)[lockkit.AttrFence].(*types.AttributeValueMemberN)
+	newest, _ := w.Lock(spec.Name)[lockitem.AttrFence].(*types.AttributeValueMemberN)
 	if by == nil || by.Value != newest.Value {
 		return fmt.Errorf("the bill was written by token %v, but the newest token is %v", by, newest)
 	}
@@ -229,7 +229,7 @@ func TestGapIsReported(t *testing.T) {
 func TestRepeatedTickIsDetected(t *testing.T) {
 	forgets := func(p *singletontest.Process) singleton.Work {
 		if lock := p.World().Lock(spec.Name); lock != nil {
-			delete(lock, lockkit.AttrTick)
+			delete(lock, lockitem.AttrTick)
 			p.World().Put("locks", lock)
 		}
 		return billing(idempotent)(p)

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -219,7 +220,7 @@ func (w *World) Lock(job string) lockkit.Item {
 
 // Completed returns a job's last completed tick, or zero if there is none.
 func (w *World) Completed(job string) time.Time {
-	v, ok := w.Lock(job)[lockkit.AttrTick].(*types.AttributeValueMemberN)
+	v, ok := w.Lock(job)[lockitem.AttrTick].(*types.AttributeValueMemberN)
 	if !ok {
 		return time.Time{}
 	}

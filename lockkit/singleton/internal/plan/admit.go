@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
@@ -105,7 +105,7 @@ func (c Claim) join(p wire.Progress) (Claim, error) {
 	case c.Delivery.Partitioned && noSuchPartition:
 		return c, c.LeftToOthers()
 	case c.Delivery.Partitioned:
-		token, _ := attribute.Integer(p.Item[lockkit.AttrFence]) // an operator may have raised it since the tick opened
+		token, _ := attribute.Integer(p.Item[lockitem.AttrFence]) // an operator may have raised it since the tick opened
 		c.Open = p.Cursor
 		c.JobItem = p.Item
 		c.Floor = max(p.Cursor.Open.Floor, token)

@@ -8,6 +8,7 @@ import (
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/firstrun"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -71,7 +72,7 @@ func (c Claim) Unobserved(p wire.Progress, item lockkit.Item, clock Clock) bool 
 	}
 	retry := p.Retry(item)
 	neverInvoked := retry.Total == 0
-	couldStart := retry.Wait.IsZero() && item[lockkit.AttrOwner] == nil && p.Chain.StoppedBy == "" && item[wire.AttrNoStart] == nil
+	couldStart := retry.Wait.IsZero() && item[lockitem.AttrOwner] == nil && p.Chain.StoppedBy == "" && item[wire.AttrNoStart] == nil
 	observerIsLate := !p.Chain.First.IsZero() && clock.Local.Sub(p.Chain.First) > observerTime
 	return neverInvoked && couldStart && observerIsLate
 }
@@ -86,14 +87,14 @@ func (c Claim) Require(add *wire.Addition, w lockkit.Write, clock Clock) {
 	if c.Once() {
 		newest, _ := c.newestTick(w.Seen, clock) // Check reports an invalid queued tick
 		add.Require("attribute_not_exists(#tick) OR #tick < :tick")
-		add.Names["#tick"] = lockkit.AttrTick
+		add.Names["#tick"] = lockitem.AttrTick
 		add.Values[":tick"] = attribute.Number(newest.UnixMilli())
 	}
 	// Detect changes made since Admit: a stop, or a partitioned tick whose partitions this run has
 	// not verified.
 	if c.Chained && !c.Delivery.Partitioned {
 		add.Require("attribute_not_exists(#chain.#stopped)")
-		add.Names["#chain"] = lockkit.AttrChain
+		add.Names["#chain"] = lockitem.AttrChain
 		add.Names["#stopped"] = wire.KeyStopped
 		if c.Spec.Partitions > 0 {
 			c.requireClosable(add)
@@ -105,7 +106,7 @@ func (c Claim) Require(add *wire.Addition, w lockkit.Write, clock Clock) {
 
 func (c Claim) requireClosable(add *wire.Addition) {
 	add.Require("attribute_not_exists(#cursor.#parts) OR #cursor.#open = :open")
-	add.Names["#cursor"] = lockkit.AttrCursor
+	add.Names["#cursor"] = lockitem.AttrCursor
 	add.Names["#parts"] = wire.KeyPartitions
 	add.Names["#open"] = wire.KeyTick
 	add.Values[":open"] = attribute.Number(c.Open.Tick.UnixMilli())

@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -20,13 +21,13 @@ import (
 )
 
 var (
-	paused  = lockkit.Item{lockkit.AttrPaused: wire.Pause{ID: "p"}.Value()}
-	stopped = lockkit.Item{lockkit.AttrChain: wire.Chain{StoppedBy: "operator"}.Value()}
+	paused  = lockkit.Item{lockitem.AttrPaused: wire.Pause{ID: "p"}.Value()}
+	stopped = lockkit.Item{lockitem.AttrChain: wire.Chain{StoppedBy: "operator"}.Value()}
 )
 
 func waiting(hour int) lockkit.Item {
 	entry := plan.Waiter{Tick: at(hour).UnixMilli(), Until: at(12).UnixMilli() + 1}
-	return lockkit.Item{lockkit.AttrWaiting: &types.AttributeValueMemberL{Value: []types.AttributeValue{entry.Value()}}}
+	return lockkit.Item{lockitem.AttrWaiting: &types.AttributeValueMemberL{Value: []types.AttributeValue{entry.Value()}}}
 }
 
 func TestAdmitRecordsTickAndChoosesLock(t *testing.T) {
@@ -139,7 +140,7 @@ func TestAdmitDoesNotQueueSecondFiringOfRule(t *testing.T) {
 	if err := cmp.Or(fire(&p, 0), fire(&p, 2*time.Second)); err != nil || !p.Pending.Equal(at(10)) {
 		t.Errorf("pending %s, %v", p.Pending, err)
 	}
-	p, _ = wire.ReadProgress(item(done(10), lockkit.Item{lockkit.AttrChain: p.Chain.Value()}), noon.Local)
+	p, _ = wire.ReadProgress(item(done(10), lockkit.Item{lockitem.AttrChain: p.Chain.Value()}), noon.Local)
 	if second, next := verdict(fire(&p, 2*time.Second)), fire(&p, time.Minute); second != "duplicate" || next != nil {
 		t.Errorf("after completion: second firing %q, next tick %v", second, next)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/outcomes"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -57,7 +58,7 @@ func paused(p wire.Pause) *DeclinedError {
 // CheckPaused returns an error if item has an active or malformed pause. It mirrors
 // [wire.Addition.RequireNotPaused].
 func CheckPaused(item lockkit.Item, now time.Time) error {
-	p, active, err := wire.Paused(item[lockkit.AttrPaused], now)
+	p, active, err := wire.Paused(item[lockitem.AttrPaused], now)
 	if err != nil {
 		return fmt.Errorf("singleton: %w", err)
 	}
@@ -79,7 +80,7 @@ func CheckTickStopped(item lockkit.Item) error {
 // CheckHolderStopped returns an error if item has a stop request for the holder of the token. A
 // request stays on the item until the next acquire, so it can be meant for an earlier holder.
 func CheckHolderStopped(item lockkit.Item, token int64) error {
-	if stop, err := wire.ReadStop(item[lockkit.AttrStop]); err == nil && stop.Token == token {
+	if stop, err := wire.ReadStop(item[lockitem.AttrStop]); err == nil && stop.Token == token {
 		return stopped(stop)
 	}
 	return nil
@@ -128,7 +129,7 @@ func PendingTick(item lockkit.Item, now time.Time) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, fmt.Errorf("singleton: %w", err)
 	}
-	return at, checkAhead(lockkit.AttrPending, at, now, "correct it, or remove it to drop the queued tick")
+	return at, checkAhead(lockitem.AttrPending, at, now, "correct it, or remove it to drop the queued tick")
 }
 
 // checkAhead returns an error if a tick stored on the lock item is too far in the future. If a

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -38,14 +39,14 @@ func (c Claim) requireOrder(add *wire.Addition, seen lockkit.Item, clock Clock) 
 	if !c.Ordered() {
 		return
 	}
-	if seen[lockkit.AttrWaiting] == nil {
+	if seen[lockitem.AttrWaiting] == nil {
 		add.Require("attribute_not_exists(#waiting)")
-		add.Names["#waiting"] = lockkit.AttrWaiting
+		add.Names["#waiting"] = lockitem.AttrWaiting
 		return
 	}
 
 	add.Require("#waiting = :seenWaiting")
-	add.Values[":seenWaiting"] = seen[lockkit.AttrWaiting]
+	add.Values[":seenWaiting"] = seen[lockitem.AttrWaiting]
 
 	others := &types.AttributeValueMemberL{}
 	own := c.Listed
@@ -57,8 +58,8 @@ func (c Claim) requireOrder(add *wire.Addition, seen lockkit.Item, clock Clock) 
 		}
 	}
 	if others.Value == nil {
-		add.Delete(lockkit.AttrWaiting)
+		add.Delete(lockitem.AttrWaiting)
 	} else {
-		add.Put(lockkit.AttrWaiting, others)
+		add.Put(lockitem.AttrWaiting, others)
 	}
 }

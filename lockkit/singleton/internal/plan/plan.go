@@ -7,6 +7,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -126,7 +127,7 @@ func (p Plan) chooseInterval(clock Clock) (Plan, error) {
 
 	// A cursor is valid only in its own interval. Suppose a job pages in key order and resumes
 	// the cursor in a longer interval. It would skip the new rows that sort before the cursor.
-	if err := checkAhead(lockkit.AttrCursor, stored.Tick, clock.Now, "correct its tick, or remove the attribute to restart the interval, which repeats its writes"); err != nil {
+	if err := checkAhead(lockitem.AttrCursor, stored.Tick, clock.Now, "correct its tick, or remove the attribute to restart the interval, which repeats its writes"); err != nil {
 		return p, err
 	}
 	if p, err = p.ordinary(done, stored.Tick); err != nil {

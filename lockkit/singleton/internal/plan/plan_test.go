@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -40,14 +41,14 @@ func item(parts ...lockkit.Item) lockkit.Item {
 func timeAttr(name string, hour int) lockkit.Item {
 	return lockkit.Item{name: attribute.Number(at(hour).UnixMilli())}
 }
-func done(hour int) lockkit.Item    { return timeAttr(lockkit.AttrTick, hour) }
-func pending(hour int) lockkit.Item { return timeAttr(lockkit.AttrPending, hour) }
+func done(hour int) lockkit.Item    { return timeAttr(lockitem.AttrTick, hour) }
+func pending(hour int) lockkit.Item { return timeAttr(lockitem.AttrPending, hour) }
 func invalid(name string) lockkit.Item {
 	return lockkit.Item{name: attribute.String("x")}
 }
 
 func cursor(hour int) lockkit.Item {
-	return lockkit.Item{lockkit.AttrCursor: wire.Cursor{Tick: at(hour), Data: "c"}.Value()}
+	return lockkit.Item{lockitem.AttrCursor: wire.Cursor{Tick: at(hour), Data: "c"}.Value()}
 }
 
 func openCursor(hour int, open wire.Open) wire.Cursor {
@@ -55,11 +56,11 @@ func openCursor(hour int, open wire.Open) wire.Cursor {
 }
 
 func opened(hour int) lockkit.Item {
-	return lockkit.Item{lockkit.AttrCursor: openCursor(hour, wire.Open{Count: 2, Floor: 5}).Value()}
+	return lockkit.Item{lockitem.AttrCursor: openCursor(hour, wire.Open{Count: 2, Floor: 5}).Value()}
 }
 
 func rerun(id string, hour int, finished bool) lockkit.Item {
-	return lockkit.Item{lockkit.AttrRerun: wire.Rerun{ID: id, Cursor: wire.Cursor{Tick: at(hour), Data: "r"}, Done: finished}.Value()}
+	return lockkit.Item{lockitem.AttrRerun: wire.Rerun{ID: id, Cursor: wire.Cursor{Tick: at(hour), Data: "r"}, Done: finished}.Value()}
 }
 
 func scheduled(hour int) events.Tick { return events.Tick{Time: at(hour), Source: events.KindSchedule} }
@@ -127,7 +128,7 @@ func TestPlanChoosesKindAndInterval(t *testing.T) {
 		return c
 	}
 	waits := func(asked int) lockkit.Item {
-		return lockkit.Item{lockkit.AttrCursor: wire.Cursor{Tick: at(10), Data: "c", Wait: wire.Wait{Until: at(13), Asked: at(asked)}}.Value()}
+		return lockkit.Item{lockitem.AttrCursor: wire.Cursor{Tick: at(10), Data: "c", Wait: wire.Wait{Until: at(13), Asked: at(asked)}}.Value()}
 	}
 	renewed := claim(long, continuation(10))
 	renewed.Renewed = at(12)
@@ -135,7 +136,7 @@ func TestPlanChoosesKindAndInterval(t *testing.T) {
 	skippedPart.Open.Open.Skip = true
 	rule := claim(hourly, events.Tick{Time: at(10).Add(29 * time.Second), Source: events.KindRule})
 	rule.InOrder = true
-	skipping := lockkit.Item{lockkit.AttrCursor: openCursor(10, wire.Open{Count: 2, Skip: true}).Value()}
+	skipping := lockkit.Item{lockitem.AttrCursor: openCursor(10, wire.Open{Count: 2, Skip: true}).Value()}
 	for name, c := range map[string]struct {
 		claim plan.Claim
 		found lockkit.Item
@@ -145,7 +146,7 @@ func TestPlanChoosesKindAndInterval(t *testing.T) {
 		"first run":                       {claim(hourly, scheduled(10)), nil, "ordinary (07,10] first"},
 		"first run with CatchUp":          {claim(bounded, scheduled(10)), nil, "ordinary (05,10] first"},
 		"first run without a limit":       {claim(queue, scheduled(10)), nil, "ordinary (,10] first"},
-		"first run after a failed tick":   {claim(hourly, scheduled(10)), timeAttr(lockkit.AttrStart, 2), "ordinary (02,10] first"},
+		"first run after a failed tick":   {claim(hourly, scheduled(10)), timeAttr(lockitem.AttrStart, 2), "ordinary (02,10] first"},
 		"every hour":                      {claim(hourly, scheduled(10)), done(9), "ordinary (09,10]"},
 		"after missed ticks":              {claim(hourly, scheduled(10)), done(0), "ordinary (00,10]"},
 		"at the CatchUp limit":            {claim(bounded, scheduled(10)), done(5), "ordinary (05,10]"},

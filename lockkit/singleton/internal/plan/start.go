@@ -5,6 +5,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -48,7 +49,7 @@ func (p Plan) ResumesMovedCursor() bool {
 func (p Plan) StartFacts() firstrun.Facts {
 	return firstrun.Facts{
 		Since:      p.Since,
-		Assumed:    p.Start == firstrun.Assume && p.jobItem()[lockkit.AttrTick] == nil,
+		Assumed:    p.Start == firstrun.Assume && p.jobItem()[lockitem.AttrTick] == nil,
 		Fresh:      !p.Delivery.Force && p.Began.Sub(p.Tick) < freshFor && !p.isMoved(),
 		WholeRerun: p.Kind == Rerun && !itemloop.IsRetry(p.RerunID),
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -209,7 +210,7 @@ func (p Plan) storeUndone(add *wire.Addition) {
 // earlier releases stored it. The attribute is rounded to seconds, so it can exceed the rerun's interval.
 func (p Plan) finishesGap() bool {
 	u := wire.ReadUndone(p.Found).Of(p.Tick)
-	return p.covers() && u.Exists() && reflect.DeepEqual(u.Gap().Value(), p.Found[lockkit.AttrGap])
+	return p.covers() && u.Exists() && reflect.DeepEqual(u.Gap().Value(), p.Found[lockitem.AttrGap])
 }
 
 // StoreIgnored makes a write store the run's ignored error, or remove an old one. The mainDone argument

@@ -6,6 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -44,7 +45,7 @@ func (a *Addition) Require(condition string) {
 // because it only makes the job resume early or late.
 func (a *Addition) RequireNotPaused(now time.Time) {
 	a.Require("attribute_not_exists(#paused) OR #paused.#until <= :now")
-	a.Names["#paused"] = lockkit.AttrPaused
+	a.Names["#paused"] = lockitem.AttrPaused
 	a.Names["#until"] = KeyUntil
 	a.Values[":now"] = attribute.Number(now.UnixMilli())
 }
@@ -52,7 +53,7 @@ func (a *Addition) RequireNotPaused(now time.Time) {
 // RequireNotStopped makes the write fail if the holder of the token was asked to stop.
 func (a *Addition) RequireNotStopped(token int64) {
 	a.Require("attribute_not_exists(#stop.#token) OR #stop.#token <> :token")
-	a.Names["#stop"] = lockkit.AttrStop
+	a.Names["#stop"] = lockitem.AttrStop
 	a.Names["#token"] = KeyToken
 	a.Values[":token"] = attribute.Number(token)
 }

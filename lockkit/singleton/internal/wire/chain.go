@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -52,7 +53,7 @@ func (c Chain) Value() types.AttributeValue {
 // ReadChain decodes the chain. Malformed fields decode as zero. At worst, that restarts the
 // FinishWithin period.
 func ReadChain(item lockkit.Item) Chain {
-	m := mapOf(item[lockkit.AttrChain])
+	m := mapOf(item[lockitem.AttrChain])
 	c := Chain{
 		Within: time.Duration(count(m["within"])) * time.Millisecond, Deliveries: count(m["n"]),
 		After: readTime(m["after"]), First: readTime(m["first"]), Began: readTime(m["began"]), Granted: readTime(m["for"]),
@@ -85,7 +86,7 @@ func ReadProgress(item lockkit.Item, now time.Time) (Progress, error) {
 	p.Done, errs[0] = DoneTick(item)
 	p.Pending, errs[1] = PendingTick(item)
 	p.Cursor, errs[2] = ReadCursor(item)
-	p.Pause, p.Paused, errs[3] = Paused(item[lockkit.AttrPaused], now)
+	p.Pause, p.Paused, errs[3] = Paused(item[lockitem.AttrPaused], now)
 	if !p.Cursor.Tick.After(p.Done) || !p.Cursor.Exists() {
 		p.Cursor = Cursor{}
 	}
@@ -116,7 +117,7 @@ func (p Progress) Deadline() time.Time { return p.deadlineFrom(p.Chain.Began) }
 // OverdueAt returns when the unfinished tick becomes overdue: FinishWithin after its first
 // attempt. Unlike Deadline, a newer tick does not postpone it.
 func (p Progress) OverdueAt() time.Time {
-	prev, _ := ReadRecord(p.Item[lockkit.AttrPrev])
+	prev, _ := ReadRecord(p.Item[lockitem.AttrPrev])
 	return p.deadlineFrom(cmp.Or(p.Chain.First, prev.Ended, p.Pending)) // First is zero while a queued tick awaits its first attempt
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -171,9 +172,9 @@ func (c Cursor) Value() types.AttributeValue {
 // ReadCursor reads the item's cursor. An invalid cursor is an error, because
 // restarting the interval would repeat its pages.
 func ReadCursor(item lockkit.Item) (Cursor, error) {
-	c, err := decodeCursor(item[lockkit.AttrCursor])
+	c, err := decodeCursor(item[lockitem.AttrCursor])
 	if err != nil {
-		return Cursor{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the tick from its first page, which repeats its writes", lockkit.AttrCursor, err)
+		return Cursor{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the tick from its first page, which repeats its writes", lockitem.AttrCursor, err)
 	}
 	return c, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -32,7 +33,7 @@ func TestCursorRoundTrip(t *testing.T) {
 		if count := rapid.IntRange(0, job.MaxPartitions).Draw(t, "partitions"); count > 0 {
 			want.Split = wire.Split{Index: rapid.IntRange(0, count-1).Draw(t, "partition"), Count: count}
 		}
-		if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: want.Value()}); err != nil || got != want {
+		if got, err := wire.ReadCursor(lockkit.Item{lockitem.AttrCursor: want.Value()}); err != nil || got != want {
 			t.Fatalf("got %+v, %v, want %+v", got, err, want)
 		}
 	})
@@ -60,7 +61,7 @@ func TestLapFindsEveryCycle(t *testing.T) {
 func TestFinalCursorRejectsNumericData(t *testing.T) {
 	stored := wire.Cursor{Tick: time.Unix(1e9, 0), Data: "x", Final: true}.Value().(*types.AttributeValueMemberM)
 	stored.Value["final"] = &types.AttributeValueMemberN{Value: "1"}
-	if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: stored}); err == nil {
+	if got, err := wire.ReadCursor(lockkit.Item{lockitem.AttrCursor: stored}); err == nil {
 		t.Errorf("got %+v, want an error for a numeric cursor", got)
 	}
 }
@@ -70,7 +71,7 @@ func FuzzReadCursor(f *testing.F) {
 		f.Add(seed[0], seed[1], seed[2])
 	}
 	f.Fuzz(func(t *testing.T, tick, since, gap string) {
-		c, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: &types.AttributeValueMemberM{Value: lockkit.Item{
+		c, err := wire.ReadCursor(lockkit.Item{lockitem.AttrCursor: &types.AttributeValueMemberM{Value: lockkit.Item{
 			"data": &types.AttributeValueMemberS{Value: "x"}, "tick": &types.AttributeValueMemberN{Value: tick},
 			"since": &types.AttributeValueMemberN{Value: since}, "gap": &types.AttributeValueMemberN{Value: gap},
 		}}})
@@ -83,7 +84,7 @@ func FuzzReadCursor(f *testing.F) {
 func TestCursorRejectsNumericData(t *testing.T) {
 	stored := wire.Cursor{Tick: time.UnixMilli(1000), Data: "7"}.Value().(*types.AttributeValueMemberM)
 	stored.Value["data"] = &types.AttributeValueMemberN{Value: "7"}
-	if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: stored}); err == nil {
+	if got, err := wire.ReadCursor(lockkit.Item{lockitem.AttrCursor: stored}); err == nil {
 		t.Errorf("got %+v, want an error", got)
 	}
 }

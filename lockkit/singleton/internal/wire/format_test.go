@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/stored"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -62,8 +63,8 @@ func TestStoredFormatOfProgress(t *testing.T) {
 	}
 
 	gap := Gap{From: milli(1000), To: milli(2000)}
-	pin(t, lockkit.AttrGap, stored.Item{"gap": 1_0000000002}, gap, ReadGap)
-	pin(t, lockkit.AttrGap, stored.Item{"gap": 2}, Gap{To: gap.To}, ReadGap)
+	pin(t, lockitem.AttrGap, stored.Item{"gap": 1_0000000002}, gap, ReadGap)
+	pin(t, lockitem.AttrGap, stored.Item{"gap": 2}, Gap{To: gap.To}, ReadGap)
 	upstream := pin(t, AttrUpstream, stored.Item{"upstream": stored.Item{"tick": 3, "gap": 1_0000000002}},
 		Upstream{Read: true, Done: milli(3), Gap: gap}, ReadUpstream)
 	stored.Complete(t, upstream)
@@ -85,42 +86,42 @@ func TestStoredFormatOfStart(t *testing.T) {
 }
 
 func TestStoredFormatOfRunRecords(t *testing.T) {
-	prev := pin(t, lockkit.AttrPrev,
+	prev := pin(t, lockitem.AttrPrev,
 		stored.Item{"prev": stored.Item{"owner": "id", "t": 1, "s": 2, "e": 3, "o": "released", "x": "error", "q": "request", "l": "stream", "f": "function"}},
 		Record{
 			Owner: "id", Tick: milli(1), Started: milli(2), Ended: milli(3), Outcome: Released,
 			Err: "error", RequestID: "request", LogStream: "stream", Function: "function",
 		},
 		func(item lockkit.Item) Record {
-			r, _ := ReadRecord(item[lockkit.AttrPrev])
+			r, _ := ReadRecord(item[lockitem.AttrPrev])
 			return r
 		})
 	stored.Complete(t, prev)
 
 	queueing := stored.Item{"run": stored.Item{"owner": "id", "w": true}}
-	stored.Equal(t, lockkit.Item{lockkit.AttrRun: Record{Owner: "id"}.Queueing()}, queueing)
-	if !IsQueueing(queueing.SDK()[lockkit.AttrRun]) {
+	stored.Equal(t, lockkit.Item{lockitem.AttrRun: Record{Owner: "id"}.Queueing()}, queueing)
+	if !IsQueueing(queueing.SDK()[lockitem.AttrRun]) {
 		t.Errorf("%v does not accept queued ticks", queueing)
 	}
 }
 
 func TestStoredFormatOfControls(t *testing.T) {
-	pause := pin(t, lockkit.AttrPaused, stored.Item{"paused": stored.Item{"id": "p", "by": "ana", "why": "repair", "at": 1, "until": 2}},
+	pause := pin(t, lockitem.AttrPaused, stored.Item{"paused": stored.Item{"id": "p", "by": "ana", "why": "repair", "at": 1, "until": 2}},
 		Pause{ID: "p", By: "ana", Why: "repair", At: milli(1), Until: milli(2)},
 		func(item lockkit.Item) Pause {
-			p, _, _ := Paused(item[lockkit.AttrPaused], milli(1))
+			p, _, _ := Paused(item[lockitem.AttrPaused], milli(1))
 			return p
 		})
-	stop := pin(t, lockkit.AttrStop, stored.Item{"stop": stored.Item{"token": 1, "by": "ana", "tick": 2}},
+	stop := pin(t, lockitem.AttrStop, stored.Item{"stop": stored.Item{"token": 1, "by": "ana", "tick": 2}},
 		Stop{Token: 1, By: "ana", Tick: milli(2)},
-		valid(func(item lockkit.Item) (Stop, error) { return ReadStop(item[lockkit.AttrStop]) }))
+		valid(func(item lockkit.Item) (Stop, error) { return ReadStop(item[lockitem.AttrStop]) }))
 	stored.Complete(t, pause, stop)
 }
 
 func TestStoredFormatOfWaiters(t *testing.T) {
 	literal := stored.Item{"waiting": []stored.Item{{"tick": 1, "until": 2}}}
 	want := Waiter{Tick: 1, Until: 2}
-	stored.Equal(t, lockkit.Item{lockkit.AttrWaiting: &types.AttributeValueMemberL{Value: []types.AttributeValue{want.Value()}}}, literal)
+	stored.Equal(t, lockkit.Item{lockitem.AttrWaiting: &types.AttributeValueMemberL{Value: []types.AttributeValue{want.Value()}}}, literal)
 	if got := Waiters(literal.SDK(), milli(1)); len(got) != 1 || got[0] != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -128,7 +129,7 @@ func TestStoredFormatOfWaiters(t *testing.T) {
 }
 
 func TestStoredFormatOfCursors(t *testing.T) {
-	cursor := pin(t, lockkit.AttrCursor,
+	cursor := pin(t, lockitem.AttrCursor,
 		stored.Item{"cursor": stored.Item{
 			"tick": 3, "data": "position", "since": 2, "gap": 1, "unknown": true, "loop": true, "edit": true, "last": "earlier",
 			"pages": 1, "lap": "c6c1c9a9c8543f1e", "index": 4, "count": 5, "at": 6, "wait": 8, "asked": 7,
@@ -138,7 +139,7 @@ func TestStoredFormatOfCursors(t *testing.T) {
 			Lap: Lap{}.Pass("next"), Split: Split{Index: 4, Count: 5}, Saved: milli(6), Wait: Wait{Until: milli(8), Asked: milli(7)},
 		}, valid(ReadCursor))
 
-	open := pin(t, lockkit.AttrCursor,
+	open := pin(t, lockitem.AttrCursor,
 		stored.Item{"cursor": stored.Item{
 			"tick": 2, "since": 1, "final": "position", "parts": 3, "floor": 4, "skip": true, "from": "inherited", "done": stored.Item{"2": true},
 		}},
@@ -147,7 +148,7 @@ func TestStoredFormatOfCursors(t *testing.T) {
 			Open: Open{Count: 3, Floor: 4, Skip: true, Inherited: "inherited", Done: [job.MaxPartitions]bool{2: true}},
 		}, valid(ReadCursor))
 
-	rerun := pin(t, lockkit.AttrRerun,
+	rerun := pin(t, lockitem.AttrRerun,
 		stored.Item{"rerun": stored.Item{"id": "r", "finished": true, "tick": 2, "data": "", "final": "position", "left": undoneLiteral()}},
 		Rerun{ID: "r", Done: true, Cursor: Cursor{Tick: milli(2), Data: "position", Final: true, Left: undoneValue()}}, valid(ReadRerun))
 
@@ -198,7 +199,7 @@ func TestStoredFormatOfUnfinishedWork(t *testing.T) {
 }
 
 func TestStoredFormatOfLongTick(t *testing.T) {
-	chain := pin(t, lockkit.AttrChain,
+	chain := pin(t, lockitem.AttrChain,
 		stored.Item{"chain": stored.Item{"within": 100, "stop": "ana", "fired": 1, "at": 2, "after": 3, "first": 4, "began": 5, "for": 6, "n": 7}},
 		Chain{
 			Within: 100 * time.Millisecond, StoppedBy: "ana", Fired: milli(1), StoppedAt: milli(2),
@@ -208,17 +209,17 @@ func TestStoredFormatOfLongTick(t *testing.T) {
 	// The attempts apply only to the completed tick, the period and the wait at which they were stored.
 	cursor := Cursor{Tick: milli(6), Data: "position", Wait: Wait{Until: milli(9), Asked: milli(8)}}
 	progress := Progress{Done: milli(3), Chain: chain, Cursor: cursor}
-	retry := pin(t, lockkit.AttrRetry,
+	retry := pin(t, lockitem.AttrRetry,
 		stored.Item{"retry": stored.Item{"after": 3, "total": 10, "pos": "3upxe8uk9qqy5", "n": 11, "next": 12, "end": 105, "m": 13, "wait": 9}},
 		Retry{After: milli(3), Total: 10, Position: "3upxe8uk9qqy5", Attempts: 11, Next: milli(12), Deadline: milli(105), PeriodAttempts: 13, Wait: milli(9)},
 		func(item lockkit.Item) Retry {
-			item[lockkit.AttrCursor] = cursor.Value()
+			item[lockitem.AttrCursor] = cursor.Value()
 			return progress.Retry(item)
 		})
 	stored.Complete(t, chain, retry)
 
 	// A new period ends the delay, but only if the reader finds the stored end of the earlier period.
-	earlierPeriod := lockkit.Item{lockkit.AttrCursor: cursor.Value(), lockkit.AttrRetry: retry.Value()}
+	earlierPeriod := lockkit.Item{lockitem.AttrCursor: cursor.Value(), lockitem.AttrRetry: retry.Value()}
 	progress.Chain.Began = milli(6)
 	if got := progress.Retry(earlierPeriod).Next; !got.Equal(cursor.Wait.Until) {
 		t.Errorf("the next attempt is at %s, want the end of the wait", got)

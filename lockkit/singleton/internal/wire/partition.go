@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -126,7 +127,7 @@ func (s Store) NoteDone(ctx context.Context, name string, tick time.Time, partit
 	_, err = Update{
 		Key: key, Requests: s.Requests,
 		Expression: "SET #cursor.#done.#p = :true", Condition: "#cursor.#tick = :tick AND attribute_exists(#cursor.#done)",
-		Names:  map[string]string{"#cursor": lockkit.AttrCursor, "#done": keyDone, "#p": strconv.Itoa(partition), "#tick": keyCursorTick},
+		Names:  map[string]string{"#cursor": lockitem.AttrCursor, "#done": keyDone, "#p": strconv.Itoa(partition), "#tick": keyCursorTick},
 		Values: lockkit.Item{":true": &types.AttributeValueMemberBOOL{Value: true}, ":tick": timeValue(tick)},
 	}.Send(ctx, s.Locks)
 	return err

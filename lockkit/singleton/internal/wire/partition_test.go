@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -21,7 +22,7 @@ func TestOpenTickEncoding(t *testing.T) {
 		}}
 		want.Open.Done[rapid.IntRange(0, want.Open.Count-1).Draw(t, "done")] = true
 		stored := want.Value().(*types.AttributeValueMemberM)
-		item := lockkit.Item{lockkit.AttrCursor: stored}
+		item := lockkit.Item{lockitem.AttrCursor: stored}
 		if got, err := wire.ReadCursor(item); err != nil || got != want || stored.Value["data"] != nil {
 			t.Fatalf("got %+v, %v, want %+v without a data key", got, err, want)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -16,7 +17,7 @@ import (
 func DoneTick(item lockkit.Item) (time.Time, error) {
 	const remedy = "without the attribute, the job can repeat all its earlier work, so follow " +
 		"https://github.com/solotick/solotick/blob/main/docs/repairs.md#repair-a-lock"
-	return tick(item, lockkit.AttrTick, remedy)
+	return tick(item, lockitem.AttrTick, remedy)
 }
 
 // AttrRuleTick holds the last tick that an EventBridge rule delivered and a run completed.
@@ -24,7 +25,7 @@ const AttrRuleTick = "fired"
 
 // RuleTick returns the last completed tick if a rule delivered it, and zero otherwise.
 func RuleTick(item lockkit.Item) time.Time {
-	if fired := readTime(item[AttrRuleTick]); fired.Equal(readTime(item[lockkit.AttrTick])) {
+	if fired := readTime(item[AttrRuleTick]); fired.Equal(readTime(item[lockitem.AttrTick])) {
 		return fired
 	}
 	return time.Time{}
@@ -33,13 +34,13 @@ func RuleTick(item lockkit.Item) time.Time {
 // Start reads the start of the job's first interval, or zero if none is stored.
 // It is meaningful only while no tick is completed.
 func Start(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrStart, "correct the attribute, or remove it, which can drop the oldest work of the first interval")
+	return tick(item, lockitem.AttrStart, "correct the attribute, or remove it, which can drop the oldest work of the first interval")
 }
 
 // PendingTick returns the queued tick, or zero if the queue is empty. The tick may already be
 // completed, so callers must compare it with the last completed tick.
 func PendingTick(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrPending, "correct the attribute, or remove it to drop the queued tick")
+	return tick(item, lockitem.AttrPending, "correct the attribute, or remove it to drop the queued tick")
 }
 
 func tick(item lockkit.Item, name, remedy string) (time.Time, error) {
@@ -56,13 +57,13 @@ func tick(item lockkit.Item, name, remedy string) (time.Time, error) {
 
 // ReadStep returns the job's transaction counter, or 0 if it is absent.
 func ReadStep(item lockkit.Item) (int64, error) {
-	v, ok := item[lockkit.AttrStep]
+	v, ok := item[lockitem.AttrStep]
 	if !ok {
 		return 0, nil
 	}
 	n, err := attribute.Integer(v)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("invalid lock attribute %q: the value is %s, but must be a non-negative integer; remove the attribute while the job is idle", lockkit.AttrStep, attribute.Describe(v))
+		return 0, fmt.Errorf("invalid lock attribute %q: the value is %s, but must be a non-negative integer; remove the attribute while the job is idle", lockitem.AttrStep, attribute.Describe(v))
 	}
 	return n, nil
 }
@@ -74,7 +75,7 @@ func NextStep(item lockkit.Item) (int64, error) {
 		return 0, err
 	}
 	if n == math.MaxInt64 {
-		return 0, fmt.Errorf("invalid lock attribute %q: the value %d is too large to increment; remove the attribute while the job is idle", lockkit.AttrStep, n)
+		return 0, fmt.Errorf("invalid lock attribute %q: the value %d is too large to increment; remove the attribute while the job is idle", lockitem.AttrStep, n)
 	}
 	return n + 1, nil
 }
@@ -105,7 +106,7 @@ func (g Gap) Value() types.AttributeValue {
 // ReadGap returns the item's gap. It ignores a malformed value, because gaps are only
 // informational.
 func ReadGap(item lockkit.Item) Gap {
-	n, ok := item[lockkit.AttrGap].(*types.AttributeValueMemberN)
+	n, ok := item[lockitem.AttrGap].(*types.AttributeValueMemberN)
 	if !ok {
 		return Gap{}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -45,10 +46,10 @@ func ReadRerun(item lockkit.Item) (Rerun, error) {
 	if c, _ := ReadCursor(item); c.Exists() && !c.IsOpen() && !c.Tick.After(done) {
 		return Rerun{Cursor: c, InCursor: true}, nil
 	}
-	v := item[lockkit.AttrRerun]
+	v := item[lockitem.AttrRerun]
 	c, err := decodeCursor(v)
 	if err != nil {
-		return Rerun{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the rerun from its first page, which repeats its writes", lockkit.AttrRerun, err)
+		return Rerun{}, fmt.Errorf("invalid lock attribute %q: %w; correct the attribute, or remove it to restart the rerun from its first page, which repeats its writes", lockitem.AttrRerun, err)
 	}
 	return Rerun{ID: text(mapOf(v)[KeyID]), Cursor: c, Done: mapOf(v)[keyFinished] != nil}, nil
 }

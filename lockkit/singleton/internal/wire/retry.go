@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -51,7 +52,7 @@ func (p Progress) Retry(item lockkit.Item) Retry {
 	_, _ = fmt.Fprintln(digest, p.Chain.First.UnixMilli(), p.Cursor.Tick.UnixMilli(), p.Cursor.Open.Count, p.Cursor.Open.Skip, c.Data)
 	r := Retry{After: p.Done, Position: strconv.FormatUint(digest.Sum64(), 36), Deadline: p.Deadline()}
 
-	m := mapOf(item[lockkit.AttrRetry])
+	m := mapOf(item[lockitem.AttrRetry])
 	if !readTime(m["after"]).Equal(p.Done) {
 		m = nil
 	}
@@ -100,19 +101,19 @@ func (p *Progress) CountDelivery(now time.Time) {
 	// The delay needs to cover only the acquire, because the retry also waits for the observer's
 	// next check.
 	const firstDelay = 5 * time.Second
-	if p.Item[lockkit.AttrOwner] == nil && !p.Cursor.IsOpen() && !now.Before(p.Cursor.Wait.End(p.Chain.First)) {
+	if p.Item[lockitem.AttrOwner] == nil && !p.Cursor.IsOpen() && !now.Before(p.Cursor.Wait.End(p.Chain.First)) {
 		p.Chain.Deliveries++
 		p.delivery = new(p.Attempt(p.Retry(p.Item), firstDelay, now))
 	}
 }
 
 // Phase returns the phase of the job's lock or, if partition is true, of a partition's lock.
-func (p Progress) Phase(item lockkit.Item, lock lockkit.Reading, partition bool, now time.Time) phase.Phase {
+func (p Progress) Phase(item lockkit.Item, lock lockitem.Record, partition bool, now time.Time) phase.Phase {
 	retry := p.Retry(item)
 	return phase.Of(
 		phase.Tick{Unfinished: !p.Unfinished().IsZero(), Paused: p.Paused, Stopped: p.Chain.StoppedBy != "", Deadline: p.Deadline()},
 		phase.Lock{
-			Held: lock.Owner != "", Renewed: lock.Sent, Lease: lock.Lease, Completed: partition && Completed(item, p.Cursor.Tick),
+			Held: lock.Owner != "", Renewed: lock.SentAt(), Lease: lock.Lease, Completed: partition && Completed(item, p.Cursor.Tick),
 			Attempts: retry.Attempts, PeriodAttempts: retry.PeriodAttempts, NextAttempt: retry.Next,
 		}, now)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -88,7 +89,7 @@ func HasStart(item lockkit.Item) bool {
 	if _, moved := ReadMoved(item); moved {
 		return false
 	}
-	if item[lockkit.AttrTick] != nil {
+	if item[lockitem.AttrTick] != nil {
 		return true
 	}
 	c, _ := ReadCursor(item) // an invalid cursor fails every run

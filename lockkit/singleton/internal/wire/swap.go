@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -31,7 +32,7 @@ func (s Store) Get(ctx context.Context, name string) (lockkit.Item, error) {
 	}
 	item, err := s.read(ctx, key)
 	if err == nil {
-		_, err = s.Locks.Read(name, item)
+		_, err = ReadLock(s.Locks, name, item)
 	}
 	return item, err
 }
@@ -48,7 +49,7 @@ func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) er
 	u := Update{
 		Key: key, Requests: s.Requests,
 		Expression: "SET #type = :lock, #fence = if_not_exists(#fence, :base)",
-		Names:      map[string]string{"#type": lockkit.AttrType, "#fence": lockkit.AttrFence},
+		Names:      map[string]string{"#type": lockitem.AttrType, "#fence": lockitem.AttrFence},
 		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":base": timeValue(time.Now())},
 	}
 
@@ -60,7 +61,7 @@ func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) er
 		u.Values[":old"+attr] = seen[attr]
 		return "#" + attr + " = :old" + attr
 	}
-	u.Condition = unchanged(lockkit.AttrTick)
+	u.Condition = unchanged(lockitem.AttrTick)
 	for _, attr := range slices.Sorted(maps.Keys(set)) {
 		u.Condition += " AND " + unchanged(attr)
 		u.Expression += ", #" + attr + " = :" + attr
@@ -100,19 +101,29 @@ func (s Store) Change(ctx context.Context, name string, change func(p *Progress,
 			return p, err
 		}
 
-		set := lockkit.Item{lockkit.AttrChain: p.Chain.Value()}
+		set := lockkit.Item{lockitem.AttrChain: p.Chain.Value()}
 		if !p.Pending.IsZero() {
-			set[lockkit.AttrPending] = timeValue(p.Pending)
+			set[lockitem.AttrPending] = timeValue(p.Pending)
 		}
 		if p.Upstream != before.Upstream {
 			set[AttrUpstream] = p.Upstream.Value()
 		}
 		if p.delivery != nil {
-			set[lockkit.AttrRetry] = p.delivery.Value()
+			set[lockitem.AttrRetry] = p.delivery.Value()
 		}
 		if err := s.Swap(ctx, name, item, set); !errors.Is(err, ErrConflict) {
 			return p, err
 		}
 	}
 	return Progress{}, ErrConflict
+}
+
+// ReadLock decodes the lock's own attributes. An empty item is a free lock. If ReadLock returns an
+// error, an acquire fails on that item with the same error.
+func ReadLock(locks *lockkit.LockTable, name string, item lockkit.Item) (lockitem.Record, error) {
+	r, err := lockitem.Decode(item)
+	if err != nil {
+		return r, &lockkit.NotALockError{Lock: name, Table: locks.Table(), Why: err.Error()}
+	}
+	return r, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -21,9 +22,9 @@ type Upstream struct {
 
 // Value encodes u.
 func (u Upstream) Value() types.AttributeValue {
-	m := lockkit.Item{lockkit.AttrTick: timeValue(u.Done)}
+	m := lockkit.Item{lockitem.AttrTick: timeValue(u.Done)}
 	if u.Gap != (Gap{}) {
-		m[lockkit.AttrGap] = u.Gap.Value()
+		m[lockitem.AttrGap] = u.Gap.Value()
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -31,7 +32,7 @@ func (u Upstream) Value() types.AttributeValue {
 // ReadUpstream decodes the attribute. Malformed fields decode as zero.
 func ReadUpstream(item lockkit.Item) Upstream {
 	m := mapOf(item[AttrUpstream])
-	return Upstream{Read: m != nil, Done: readTime(m[lockkit.AttrTick]), Gap: ReadGap(m)}
+	return Upstream{Read: m != nil, Done: readTime(m[lockitem.AttrTick]), Gap: ReadGap(m)}
 }
 
 // Within returns the part of g in the interval (since, until]. It ignores an overlap of less than a

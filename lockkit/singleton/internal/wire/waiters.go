@@ -7,16 +7,17 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/lambdalimit"
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 )
 
-// Waiter is an entry of [lockkit.AttrWaiting], in Unix milliseconds. Entries only delay an acquire,
+// Waiter is an entry of [lockitem.AttrWaiting], in Unix milliseconds. Entries only delay an acquire,
 // so a wrong clock or a missing entry cannot affect mutual exclusion.
 type Waiter struct{ Tick, Until int64 }
 
 // Value encodes the entry.
 func (w Waiter) Value() types.AttributeValue {
-	return &types.AttributeValueMemberM{Value: lockkit.Item{lockkit.AttrTick: attribute.Number(w.Tick), KeyUntil: attribute.Number(w.Until)}}
+	return &types.AttributeValueMemberM{Value: lockkit.Item{lockitem.AttrTick: attribute.Number(w.Tick), KeyUntil: attribute.Number(w.Until)}}
 }
 
 // Waiters returns the runs that item lists as waiting for the lock. It omits entries that are
@@ -35,7 +36,7 @@ func Waiters(item lockkit.Item, now time.Time) (live []Waiter) {
 
 // WaiterEntries returns the stored list, including the entries that [Waiters] omits.
 func WaiterEntries(item lockkit.Item) []types.AttributeValue {
-	if list, ok := item[lockkit.AttrWaiting].(*types.AttributeValueMemberL); ok {
+	if list, ok := item[lockitem.AttrWaiting].(*types.AttributeValueMemberL); ok {
 		return list.Value
 	}
 	return nil
@@ -45,7 +46,7 @@ func WaiterEntries(item lockkit.Item) []types.AttributeValue {
 func ReadWaiter(entry types.AttributeValue) Waiter {
 	if fields, ok := entry.(*types.AttributeValueMemberM); ok {
 		until, _ := attribute.Integer(fields.Value[KeyUntil])
-		if tick, err := attribute.Integer(fields.Value[lockkit.AttrTick]); err == nil {
+		if tick, err := attribute.Integer(fields.Value[lockitem.AttrTick]); err == nil {
 			return Waiter{tick, until}
 		}
 	}
