@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -65,7 +66,8 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 			locks := newLocks(t, plainClient(w.url, nil), table)
 
 			w.faultNext("UpdateItem", h)
-			l, requests, took := acquire(t, locks, name, stableLease)
+			var transact lockhook.Transact
+			l, requests, took := acquire(t, locks, name, stableLease, lockhook.GetTransact(&transact))
 			if dropItems && (requests < 3 || requests > 3+2*timeoutsIn(took, stableLease)) {
 				t.Errorf("acquired with %d requests, want a lost write, a rejected retry and a read", requests)
 			}
@@ -74,7 +76,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 			}
 
 			w.faultNext("TransactWriteItems", h)
-			if err := l.Transact(t.Context(), count(table, name)); err != nil {
+			if err := transact(t.Context(), count(table, name)); err != nil {
 				t.Errorf("transact: %v", err)
 			}
 			if got := counted(t, url, table, name); got != 1 {

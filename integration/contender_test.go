@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/integration/history"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -83,7 +84,8 @@ func runContender(config string) error {
 
 // term acquires the lock and works until the lease is released or lost.
 func (c *contender) term(ctx context.Context, lock string) error {
-	l, err := c.locks.Acquire(ctx, lock, c.Lease, lockkit.KeepTrying())
+	var transact lockhook.Transact
+	l, err := c.locks.Acquire(ctx, lock, c.Lease, lockkit.KeepTrying(), lockhook.GetTransact(&transact))
 	if err != nil {
 		return err
 	}
@@ -102,7 +104,7 @@ func (c *contender) term(ctx context.Context, lock string) error {
 	if l.Renew(ctx) == nil {
 		c.log.Append(history.Record{Kind: history.Renewed, Lock: lock, Token: l.Token(), From: from, To: history.Now()})
 	}
-	c.work(ctx, l)
+	c.work(ctx, l, transact)
 	r := history.Record{Kind: history.Releasing, Lock: lock, Token: l.Token(), From: history.Now()}
 	c.log.Append(r)
 	err = l.Release(context.WithoutCancel(ctx))
@@ -132,7 +134,7 @@ func (c *contender) holds(l *lockkit.Lease) bool {
 
 // work writes entries under the lease. After losing the lease it sends one more write, like a
 // process that stalled just before writing.
-func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
+func (c *contender) work(ctx context.Context, l *lockkit.Lease, transact lockhook.Transact) {
 	var hold <-chan time.Time
 	if c.Hold != 0 {
 		timer := time.NewTimer(time.Duration(c.random.Int64N(int64(c.Hold))))
@@ -152,7 +154,7 @@ func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 			if !held {
 				by = byRawTransaction
 			}
-			number = c.write(ctx, l, number, by)
+			number = c.write(ctx, l, transact, number, by)
 		}
 		if !held {
 			return
@@ -190,13 +192,13 @@ type writeMethod int
 
 const (
 	byWrite          writeMethod = iota // Lease.Write
-	byTransact                          // Lease.Transact, which renews the lease
+	byTransact                          // lockhook.Transact, which renews the lease
 	byRawTransaction                    // a caller-built transaction, sent even after the lease has ended
 	writeMethods
 )
 
 // write sends an entry. It returns the next entry's number, or 0 if that number is unknown.
-func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by writeMethod) int {
+func (c *contender) write(ctx context.Context, l *lockkit.Lease, transact lockhook.Transact, number int, by writeMethod) int {
 	id := cryptorand.Text()
 	put := types.TransactWriteItem{Put: &types.Put{
 		TableName: &c.Table, ConditionExpression: aws.String("attribute_not_exists(pk)"),
@@ -212,7 +214,7 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 	case byWrite:
 		err = l.Write(ctx, put)
 	case byTransact:
-		if err = l.Transact(ctx, put); err == nil {
+		if err = transact(ctx, put); err == nil {
 			c.log.Append(history.Record{Kind: history.Renewed, Lock: l.Name(), Token: l.Token(), From: r.From, To: history.Now()})
 		}
 	default:

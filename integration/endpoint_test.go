@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -99,11 +100,11 @@ func state(t *testing.T, url, table, name string) lockkit.State {
 
 // acquire takes the named lock. It returns the lease, the number of DynamoDB requests and the
 // elapsed time.
-func acquire(t *testing.T, locks *lockkit.LockTable, name string, lease time.Duration) (l *lockkit.Lease, requests int64, took time.Duration) {
+func acquire(t *testing.T, locks *lockkit.LockTable, name string, lease time.Duration, opts ...lockkit.AcquireOption) (l *lockkit.Lease, requests int64, took time.Duration) {
 	t.Helper()
 	var n atomic.Int64
 	start := time.Now()
-	l, err := locks.Acquire(t.Context(), name, lease, lockkit.CountRequests(&n))
+	l, err := locks.Acquire(t.Context(), name, lease, append(opts, lockhook.CountRequests(&n))...)
 	took = time.Since(start)
 	if err != nil {
 		t.Fatalf("after %d requests and %s: %v", n.Load(), took, err)

@@ -13,6 +13,7 @@ import (
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -98,7 +99,7 @@ func (c *candidate) run(ctx context.Context, locks *lockkit.LockTable, name stri
 		c.leading.Add(-1) // must precede the send, which wakes the test
 		c.lost <- context.Cause(work)
 		return nil
-	}, lockkit.AcquireWith(lockkit.CountRequests(&c.requests)))
+	}, lockkit.AcquireWith(lockhook.CountRequests(&c.requests)))
 }
 
 // During a DNS outage, the leader's lease must expire on time, no other process may become leader,

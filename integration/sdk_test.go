@@ -17,6 +17,7 @@ import (
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -116,7 +117,8 @@ func TestSDKBodyRaceLosesNoResponses(t *testing.T) {
 func cycle(t *testing.T, locks *lockkit.LockTable, table, name string, cycles int, requests *atomic.Int64) {
 	t.Helper()
 	for last := int64(0); cycles > 0; cycles-- {
-		l, err := locks.Acquire(t.Context(), name, 10*lease, lockkit.KeepTrying(), lockkit.CountRequests(requests))
+		var transact lockhook.Transact
+		l, err := locks.Acquire(t.Context(), name, 10*lease, lockkit.KeepTrying(), lockhook.CountRequests(requests), lockhook.GetTransact(&transact))
 		if err != nil {
 			t.Error(err)
 			return
@@ -128,7 +130,7 @@ func cycle(t *testing.T, locks *lockkit.LockTable, table, name string, cycles in
 		if err := l.Renew(t.Context()); errors.Is(err, lockkit.ErrLeaseLost) {
 			t.Error(err) // other errors affect only one attempt
 		}
-		if err := l.Transact(t.Context(), count(table, name)); err != nil {
+		if err := transact(t.Context(), count(table, name)); err != nil {
 			t.Error(err)
 		}
 		release(t, l)

@@ -14,10 +14,10 @@ func (a *acquisition) heldError(alive bool) *HeldError {
 
 func (a *acquisition) abandonedError() error {
 	now := a.t.clock.Now()
-	age := now.Wall - a.seen.sent
-	remaining := max(a.seen.due(&a.t.cfg, now)-now.Mono, 0)
+	age := now.Wall - a.seen.Sent
+	remaining := max(a.seen.expires(&a.t.cfg)-now.Mono, 0)
 	return fmt.Errorf("%w: %s (token %d, lease %s) last renewed %s ago; to take over, pass WithClockExpiry, call Acquire, or retry on the same LockTable after %s",
-		ErrAbandoned, formatHolder(a.seen.holder), a.seen.token, a.seen.lease, age.Round(time.Second), remaining.Round(time.Millisecond))
+		ErrAbandoned, formatHolder(a.seen.Holder), a.seen.Token, a.seen.Lease, age.Round(time.Second), remaining.Round(time.Millisecond))
 }
 
 // wrap adds the operation, lock and table to err. If ctx was canceled, wrap reports the
@@ -66,7 +66,7 @@ func (a *acquisition) describeHolder(err error) error {
 		return err
 	case a.t.cfg.clockExpiry:
 		return fmt.Errorf("%w; WithClockExpiry lets a retry take over %s after the last renewal", err, add(needed, a.t.cfg.expirySkew))
-	case a.ext != nil: // most jobs cannot choose their LockTable's options
+	case a.Extension != nil: // most jobs cannot choose their LockTable's options
 		return err
 	default:
 		return fmt.Errorf("%w; if your clocks are synchronized, WithClockExpiry takes over a long-dead lock without waiting", err)

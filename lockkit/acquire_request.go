@@ -13,13 +13,14 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
 func (a *acquisition) read(ctx context.Context) error {
 	var retrier retrier
 	for {
-		out, err := a.t.get(ctx, a.name, a.timeout(), a.requests)
+		out, err := a.t.get(ctx, a.name, a.timeout(), a.Requests)
 		if err == nil {
 			a.recordResponse(ctx, out.ResultMetadata, nil)
 			return a.evaluate(ctx, out.Item)
@@ -53,7 +54,7 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 
 	var retrier retrier
 	for {
-		out, err := a.t.update(ctx, in, a.timeout(), a.requests)
+		out, err := a.t.update(ctx, in, a.timeout(), a.Requests)
 		outcomeUnknown := err != nil && mayBeApplied(err)
 		a.unresolved = a.unresolved || ctx.Err() != nil || outcomeUnknown
 		if err == nil {
@@ -112,7 +113,7 @@ func (a *acquisition) mustWait() bool {
 
 // buildRequest builds the conditional UpdateItem request that acquires the lock.
 func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
-	k := writeKind{verb: VerbAcquire, noTTL: a.noTTL, labeled: a.label != "", takeover: takeover}
+	k := writeKind{verb: lockhook.VerbAcquire, noTTL: a.NoTTL, labeled: a.Label != "", takeover: takeover}
 	owner := attribute.String(a.owner)
 	ms := attribute.Number(firstToken(sent) - 1)
 	values := Item{
@@ -127,13 +128,13 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 	}
 
 	if k.labeled {
-		values[":lkh"] = attribute.String(a.label)
+		values[":lkh"] = attribute.String(a.Label)
 	}
-	if a.floor > 0 {
+	if a.Floor > 0 {
 		k.floor = floorReached
-		values[":lkg"] = attribute.Number(a.floor)
-		values[":lkb"] = attribute.Number(max(firstToken(sent)-1, a.floor))
-		if a.item[lockitem.AttrFence] != nil && a.seen.Token < a.floor {
+		values[":lkg"] = attribute.Number(a.Floor)
+		values[":lkb"] = attribute.Number(max(firstToken(sent)-1, a.Floor))
+		if a.item[lockitem.AttrFence] != nil && a.seen.Token < a.Floor {
 			k.floor = floorAbove
 			delete(values, ":lkb")
 		}
@@ -147,7 +148,7 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 	}
 
 	w := a.newWrite(sent)
-	return a.t.updateItem(k, a.ext, &w, values)
+	return a.t.updateItem(k, a.Extension, &w, values)
 }
 
 // firstToken returns the initial token of a lock. It uses the wall clock so that tokens keep
@@ -158,8 +159,8 @@ func firstToken(sent clock.Instant) int64 { return sent.Wall.Milliseconds() + 1 
 // written by an earlier attempt of this call, rejected by the extension, held, or free.
 func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	now := a.t.clock.Now()
-	if a.onResponse != nil {
-		a.onResponse()
+	if a.OnResponse != nil {
+		a.OnResponse()
 	}
 	a.item = item
 	a.unresolved = false
@@ -171,7 +172,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	}
 
 	if sent, own := a.versions.sent(r.Version); own && r.Owner == a.owner {
-		if a.former != nil && max(a.former.Token, a.floor)+1 != r.Token {
+		if a.former != nil && max(a.former.Token, a.Floor)+1 != r.Token {
 			// The token skipped a value, so another process held the lock after the holder that
 			// this call observed. This call therefore did not replace that holder.
 			a.former = nil
@@ -184,8 +185,8 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		return fmt.Errorf("fencing token %d is at its maximum: use a new lock name, and reset the tokens stored in fenced resources; "+
 			"for a job, also set its last completed tick before it runs", r.Token)
 	}
-	if a.ext != nil {
-		if err := a.ext.Refuse(a.newWrite(clock.Instant{}), item); err != nil {
+	if a.Extension != nil {
+		if err := a.Extension.Refuse(a.newWrite(clock.Instant{}), item); err != nil {
 			return &extensionError{err}
 		}
 	}
@@ -209,8 +210,8 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 // the write. Only its token is validated, because some emulators return a key-only item if the
 // lock is new.
 func (a *acquisition) handleSuccess(ctx context.Context, old Item, version string, sent clock.Instant) error {
-	if a.onResponse != nil {
-		a.onResponse()
+	if a.OnResponse != nil {
+		a.OnResponse()
 	}
 
 	token := firstToken(sent)
@@ -223,7 +224,7 @@ func (a *acquisition) handleSuccess(ctx context.Context, old Item, version strin
 		}
 		token = last + 1
 	}
-	token = max(token, a.floor+1)
+	token = max(token, a.Floor+1)
 
 	a.item = old
 	last, _ := lockitem.Decode(old) // if the old item is invalid, report no previous holder
@@ -235,17 +236,20 @@ func (a *acquisition) handleSuccess(ctx context.Context, old Item, version strin
 func (a *acquisition) startLease(ctx context.Context, token int64, version string, sent clock.Instant) {
 	a.t.cache.forget(a.name)
 	a.acquired = newLease(a, token, version, sent)
-	if a.ext != nil {
+	if a.Transact != nil {
+		*a.Transact = a.acquired.renewAndWrite
+	}
+	if a.Extension != nil {
 		a.acquired.seen = a.item
 		w := a.newWrite(sent)
 		w.Token = token
-		a.ext.Wrote(w, a.item)
+		a.Extension.Wrote(w, a.item)
 	}
 	a.acquired.start(ctx)
 }
 
-func (a *acquisition) newWrite(sent clock.Instant) Write {
-	return Write{Verb: VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.Wall), Seen: a.item}
+func (a *acquisition) newWrite(sent clock.Instant) lockhook.Write {
+	return lockhook.Write{Verb: lockhook.VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.Wall), Seen: a.item}
 }
 
 // timeout returns the time limit for one request. The limit is short, so that a request on a dead
@@ -256,9 +260,9 @@ func (a *acquisition) timeout() time.Duration { return min(a.lease/3, 3*time.Sec
 // callback, and saves err for the final error message. An error caused by canceling ctx is
 // saved only if it shows that no HTTP connection was available.
 func (a *acquisition) recordResponse(ctx context.Context, metadata middleware.Metadata, err error) {
-	if date, known := dateOf(metadata, err); known && a.onDate != nil {
-		a.onDate(date)
-		a.onDate = nil
+	if date, known := dateOf(metadata, err); known && a.OnDate != nil {
+		a.OnDate(date)
+		a.OnDate = nil
 	}
 
 	_, rejected := failedCondition(err)
@@ -278,7 +282,7 @@ const cleanupTimeout = 75 * time.Millisecond
 // lock for one lease.
 func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
 	w := a.newWrite(a.t.clock.Now())
-	if in, err := a.t.updateItem(writeKind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
-		_, _ = a.t.update(context.WithoutCancel(ctx), in, cleanupTimeout, a.requests)
+	if in, err := a.t.updateItem(writeKind{noTTL: a.NoTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
+		_, _ = a.t.update(context.WithoutCancel(ctx), in, cleanupTimeout, a.Requests)
 	}
 }

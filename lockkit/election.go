@@ -136,13 +136,13 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 	// With KeepTrying, Acquire would retry internally and the errors would never be logged.
 	// Disable the option and retry here at the same rate.
 	returnFailures := func(o *acquireOptions) {
-		if o.keepTrying {
+		if o.KeepTrying {
 			pause = min(pause, time.Second)
 		}
-		o.keepTrying = false
-		o.onResponse = logRecovery
+		o.KeepTrying = false
+		o.OnResponse = logRecovery
 	}
-	pollAtRenewals := func(o *acquireOptions) { o.atRenewals = true }
+	pollAtRenewals := func(o *acquireOptions) { o.AtRenewals = true }
 
 	for {
 		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, pollAtRenewals, returnFailures)...)

@@ -291,11 +291,10 @@ func (c Cancellation) String() string {
 // WhyCancelled classifies an error from TransactWriteItems. The error may be wrapped or nil.
 //
 // The check argument is the index of [Lease.ConditionCheck] in the transaction. Use 0 for errors
-// from [Lease.Write] and [Lease.Transact]. If there is no lease check, use an index that is out
-// of range, such as -1.
+// from [Lease.Write]. If there is no lease check, use an index that is out of range, such as -1.
 //
-// Write and Transact can detect a lost lease without sending a request, so also test their
-// errors for [ErrLeaseLost].
+// Write can detect a lost lease without sending a request, so also test its errors for
+// [ErrLeaseLost].
 func WhyCancelled(err error, check int) Cancellation {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok {

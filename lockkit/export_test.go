@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
 	"github.com/solotick/solotick/internal/base/clock"
 )
 
@@ -14,6 +16,11 @@ var (
 	ErrTimeout            = errTimeout
 	ErrTooManyUnconfirmed = errTooManyUnconfirmed
 )
+
+// Transact lets this package's tests call [lockhook.Transact] on any lease.
+func (l *Lease) Transact(ctx context.Context, items ...types.TransactWriteItem) error {
+	return l.renewAndWrite(ctx, items...)
+}
 
 // Clock lets the simulation control a process's time.
 type Clock struct {
@@ -67,7 +74,7 @@ func CacheObservation(t *LockTable, name, holder string, lease, after time.Durat
 func IsCached(t *LockTable, name string) bool { return t.cache.entries[name].Owner != "" }
 
 // PollAtRenewals selects the polling schedule of elections and job runs.
-func PollAtRenewals() AcquireOption { return func(o *acquireOptions) { o.atRenewals = true } }
+func PollAtRenewals() AcquireOption { return func(o *acquireOptions) { o.AtRenewals = true } }
 
 // SetRandom replaces the source of poll jitter.
 func SetRandom(t *LockTable, random func() float64) { t.random = random }

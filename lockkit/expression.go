@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
@@ -40,12 +41,12 @@ type expression struct {
 
 // writeKind holds the properties of a write that determine its expression.
 type writeKind struct {
-	verb     Verb // 0 for the cleanup write that releaseUnconfirmed sends
-	extended bool // the lease has an Extension, which manages lockitem.AttrRun
-	noTTL    bool // the item must not expire
-	labeled  bool // the acquire sets lockitem.AttrHolder
-	takeover bool // the acquire may replace the observed owner and version
-	versions int  // number of record versions that a renewal or release accepts
+	verb     lockhook.Verb // 0 for the cleanup write that releaseUnconfirmed sends
+	extended bool          // the lease has an Extension, which manages lockitem.AttrRun
+	noTTL    bool          // the item must not expire
+	labeled  bool          // the acquire sets lockitem.AttrHolder
+	takeover bool          // the acquire may replace the observed owner and version
+	versions int           // number of record versions that a renewal or release accepts
 	floor    floor
 }
 
@@ -62,7 +63,7 @@ const (
 func (t *LockTable) expression(k writeKind) *expression {
 	e := &expression{remove: removeHolder, names: map[string]string{}}
 	switch k.verb {
-	case VerbAcquire:
+	case lockhook.VerbAcquire:
 		e.set, e.remove = join(setAcquire, setToken), ""
 		e.condition = ifLock + ifFree
 		if k.takeover {
@@ -76,10 +77,10 @@ func (t *LockTable) expression(k writeKind) *expression {
 			e.condition = "(" + e.condition + ") AND #lkf < :lkg"
 		case floorNone:
 		}
-	case VerbRenew:
+	case lockhook.VerbRenew:
 		e.set, e.remove = setRenew, ""
 		e.condition = ifVersions(k.versions)
-	case VerbRelease:
+	case lockhook.VerbRelease:
 		e.condition = ifVersions(k.versions)
 	default:
 		e.condition = ifOwner
@@ -90,11 +91,11 @@ func (t *LockTable) expression(k writeKind) *expression {
 		alias     string
 		used, set bool
 	}{
-		{"#lkh", k.verb == VerbAcquire, k.labeled},
-		{"#lku", k.verb == VerbAcquire, false},
+		{"#lkh", k.verb == lockhook.VerbAcquire, k.labeled},
+		{"#lku", k.verb == lockhook.VerbAcquire, false},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
 		// Without an extension, remove any lockitem.AttrRun that an earlier holder left.
-		{"#lkr", k.verb != VerbRenew && !k.extended, false},
+		{"#lkr", k.verb != lockhook.VerbRenew && !k.extended, false},
 	} {
 		switch {
 		case !a.used:
@@ -157,7 +158,7 @@ func update(set, remove string) string {
 }
 
 // updateItem builds the request for a write, including the extension's additions.
-func (t *LockTable) updateItem(k writeKind, ext Extension, w *Write, values Item) (*dynamodb.UpdateItemInput, error) {
+func (t *LockTable) updateItem(k writeKind, ext lockhook.Extension, w *lockhook.Write, values Item) (*dynamodb.UpdateItemInput, error) {
 	if t.cfg.ttl != "" && !k.noTTL {
 		values[":lke"] = attribute.Number(w.Sent.Add(t.cfg.retention).Unix())
 	}
@@ -171,9 +172,9 @@ func (t *LockTable) updateItem(k writeKind, ext Extension, w *Write, values Item
 	}
 
 	returns := types.ReturnValueNone
-	extendedRelease := ext != nil && k.verb == VerbRelease
+	extendedRelease := ext != nil && k.verb == lockhook.VerbRelease
 	switch {
-	case k.verb == VerbAcquire || extendedRelease:
+	case k.verb == lockhook.VerbAcquire || extendedRelease:
 		returns = types.ReturnValueAllOld
 	case ext != nil:
 		returns = types.ReturnValueAllNew // lets the extension see changes by other writers

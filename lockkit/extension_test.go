@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -20,17 +21,17 @@ var errDone, errPending = errors.New("tick is done"), errors.New("a tick is pend
 // completed, and marks the tick as completed on release. It rejects the release if another tick is
 // pending.
 type ticker struct {
-	lockkit.NoExtension
+	lockhook.NoExtension
 	tick     string
 	calls    []string // verbs passed to Wrote
 	images   []lockkit.Item
 	rejected int
 }
 
-func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
+func (e *ticker) Add(w lockhook.Write) lockhook.Addition {
 	switch w.Verb {
-	case lockkit.VerbAcquire:
-		return lockkit.Addition{
+	case lockhook.VerbAcquire:
+		return lockhook.Addition{
 			Condition: "attribute_not_exists(#tick) OR #tick < :tick",
 			Set:       []string{"#prev = if_not_exists(#run, if_not_exists(#prev, :none))", "#run = :run"},
 			Remove:    []string{"#stop"},
@@ -40,8 +41,8 @@ func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
 				":run": &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(w.Owner)}},
 			},
 		}
-	case lockkit.VerbRelease:
-		return lockkit.Addition{
+	case lockhook.VerbRelease:
+		return lockhook.Addition{
 			Condition: "attribute_not_exists(#pending)",
 			Set:       []string{"#tick = :tick", "#prev = #run"},
 			Remove:    []string{"#run"},
@@ -49,27 +50,27 @@ func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
 			Values:    map[string]types.AttributeValue{":tick": n(e.tick)},
 		}
 	default:
-		return lockkit.Addition{}
+		return lockhook.Addition{}
 	}
 }
 
-func (e *ticker) Refuse(w lockkit.Write, item lockkit.Item) error {
+func (e *ticker) Refuse(w lockhook.Write, item lockkit.Item) error {
 	e.rejected++
-	if _, pending := item[lockitem.AttrPending]; pending && w.Verb == lockkit.VerbRelease {
+	if _, pending := item[lockitem.AttrPending]; pending && w.Verb == lockhook.VerbRelease {
 		return errPending
 	}
-	if v, ok := item[lockitem.AttrTick].(*types.AttributeValueMemberN); ok && w.Verb == lockkit.VerbAcquire && v.Value >= e.tick {
+	if v, ok := item[lockitem.AttrTick].(*types.AttributeValueMemberN); ok && w.Verb == lockhook.VerbAcquire && v.Value >= e.tick {
 		return errDone
 	}
 	return nil
 }
 
-func (e *ticker) Wrote(w lockkit.Write, item lockkit.Item) {
+func (e *ticker) Wrote(w lockhook.Write, item lockkit.Item) {
 	e.calls = append(e.calls, w.Verb.String())
 	e.images = append(e.images, item)
 }
 
-func (e *ticker) Landed(w lockkit.Write, item lockkit.Item) bool {
+func (e *ticker) Landed(w lockhook.Write, item lockkit.Item) bool {
 	prev, ok := item[lockitem.AttrPrev].(*types.AttributeValueMemberM)
 	if !ok {
 		return false
@@ -83,7 +84,7 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 		t := w.t
 		e := &ticker{tick: "100"}
 		var sent atomic.Int64
-		l := w.acquire(w.process(), lockkit.Extend(e), lockkit.CountRequests(&sent))
+		l := w.acquire(w.process(), lockhook.Extend(e), lockhook.CountRequests(&sent))
 		if err := l.Renew(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +107,7 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 
 		// Detecting a duplicate tick costs one rejected write.
 		w.db.ResetRequests()
-		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "100"}))
+		_, err := w.process().Acquire(t.Context(), name, lease, lockhook.Extend(&ticker{tick: "100"}))
 		if !errors.Is(err, errDone) || !strings.Contains(err.Error(), name) {
 			t.Errorf("got %v, want the extension's error with the lock's name", err)
 		}
@@ -120,10 +121,10 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 func TestExtensionRejectsDuringPoll(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		first := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "200"}))
+		first := w.acquire(w.process(), lockhook.Extend(&ticker{tick: "200"}))
 		var err error
 		wait := background(func() {
-			_, err = w.process().Acquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "200"}))
+			_, err = w.process().Acquire(t.Context(), name, lease, lockhook.Extend(&ticker{tick: "200"}))
 		})
 		time.Sleep(5*lease + time.Second)
 		w.release(first)
@@ -134,7 +135,7 @@ func TestExtensionRejectsDuringPoll(t *testing.T) {
 		item := w.item()
 		item["owner"], item["leaseMs"] = s("other"), n("30000")
 		w.putItem(item)
-		if _, err := w.process().TryAcquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "200"})); !errors.Is(err, errDone) {
+		if _, err := w.process().TryAcquire(t.Context(), name, lease, lockhook.Extend(&ticker{tick: "200"})); !errors.Is(err, errDone) {
 			t.Errorf("held lock with a completed tick: got %v, want errDone", err)
 		}
 	})
@@ -143,7 +144,7 @@ func TestExtensionRejectsDuringPoll(t *testing.T) {
 func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		l := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "300"}))
+		l := w.acquire(w.process(), lockhook.Extend(&ticker{tick: "300"}))
 		w.putItem(with(w.item(), lockitem.AttrPending, n("301")))
 		if err := l.Release(t.Context()); !errors.Is(err, errPending) {
 			t.Fatalf("got %v, want the extension's error", err)
@@ -165,12 +166,12 @@ func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 func TestExtensionReleaseWithLostResponse(t *testing.T) {
 	for _, quick := range []bool{false, true} {
 		inWorld(t, func(w *world) {
-			l := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "400"}))
+			l := w.acquire(w.process(), lockhook.Extend(&ticker{tick: "400"}))
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 			if quick { // a successor acquires the lock before the retry
 				wait := background(func() {
 					time.Sleep(time.Millisecond)
-					next := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "401"}))
+					next := w.acquire(w.process(), lockhook.Extend(&ticker{tick: "401"}))
 					time.Sleep(time.Second)
 					w.release(next)
 				})
@@ -186,7 +187,7 @@ func TestExtensionAcquireWithLostResponse(t *testing.T) {
 		t := w.t
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 		e := &ticker{tick: "500"}
-		l := w.acquire(w.process(), lockkit.Extend(e))
+		l := w.acquire(w.process(), lockhook.Extend(e))
 		if owner := e.images[0]["owner"].(*types.AttributeValueMemberS).Value; owner != l.Owner() {
 			t.Errorf("Wrote got owner %s, want the lease's owner", owner)
 		}
@@ -196,30 +197,30 @@ func TestExtensionAcquireWithLostResponse(t *testing.T) {
 
 // fixedExtension returns a fixed Addition and never reports a failed condition.
 type fixedExtension struct {
-	lockkit.NoExtension
-	add lockkit.Addition
+	lockhook.NoExtension
+	add lockhook.Addition
 }
 
-func (e fixedExtension) Add(lockkit.Write) lockkit.Addition { return e.add }
+func (e fixedExtension) Add(lockhook.Write) lockhook.Addition { return e.add }
 
 func TestInvalidExtensionErrors(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		add  lockkit.Addition
+		add  lockhook.Addition
 		want string
 	}{
-		{"our alias", lockkit.Addition{Names: map[string]string{"#lko": "x"}}, `"#lko"`},
-		{"no alias", lockkit.Addition{Names: map[string]string{"tick": "tick"}}, `"tick"`},
-		{"our placeholder", lockkit.Addition{Values: map[string]types.AttributeValue{":lko": n("1")}}, `":lko"`},
-		{"a condition that Refuse does not explain", lockkit.Addition{
+		{"our alias", lockhook.Addition{Names: map[string]string{"#lko": "x"}}, `"#lko"`},
+		{"no alias", lockhook.Addition{Names: map[string]string{"tick": "tick"}}, `"tick"`},
+		{"our placeholder", lockhook.Addition{Values: map[string]types.AttributeValue{":lko": n("1")}}, `":lko"`},
+		{"a condition that Refuse does not explain", lockhook.Addition{
 			Condition: "#a = :a", Names: map[string]string{"#a": "a"}, Values: map[string]types.AttributeValue{":a": n("1")},
 		}, "Refuse"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: c.add}))
-				_, tryErr := w.process().TryAcquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: c.add}))
+				_, err := w.process().Acquire(t.Context(), name, lease, lockhook.Extend(fixedExtension{add: c.add}))
+				_, tryErr := w.process().TryAcquire(t.Context(), name, lease, lockhook.Extend(fixedExtension{add: c.add}))
 				for _, err := range []error{err, tryErr} {
 					if err == nil || !strings.Contains(err.Error(), c.want) {
 						t.Errorf("got %v, want an error with %s", err, c.want)
@@ -234,8 +235,8 @@ func TestTakeoverStopsAfterUnexplainedRejections(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.putItem(heldItem("dead", "v", "7"))
-		unmet := lockkit.Addition{Condition: "attribute_exists(#a)", Names: map[string]string{"#a": "a"}}
-		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: unmet}))
+		unmet := lockhook.Addition{Condition: "attribute_exists(#a)", Names: map[string]string{"#a": "a"}}
+		_, err := w.process().Acquire(t.Context(), name, lease, lockhook.Extend(fixedExtension{add: unmet}))
 		if err == nil || !strings.Contains(err.Error(), "Refuse") {
 			t.Errorf("got %v, want an error with a remedy", err)
 		}
@@ -247,25 +248,25 @@ func TestTakeoverStopsAfterUnexplainedRejections(t *testing.T) {
 
 // seenRecorder records Write.Seen for each verb.
 type seenRecorder struct {
-	lockkit.NoExtension
-	seen map[lockkit.Verb]lockkit.Item
+	lockhook.NoExtension
+	seen map[lockhook.Verb]lockkit.Item
 }
 
-func (e *seenRecorder) Add(w lockkit.Write) lockkit.Addition {
+func (e *seenRecorder) Add(w lockhook.Write) lockhook.Addition {
 	e.seen[w.Verb] = w.Seen
-	return lockkit.Addition{}
+	return lockhook.Addition{}
 }
 
 func TestExtensionSeesLatestItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.release(w.acquire(w.process()))
-		e := &seenRecorder{seen: map[lockkit.Verb]lockkit.Item{}}
-		l := w.acquire(w.process(), lockkit.Extend(e))
+		e := &seenRecorder{seen: map[lockhook.Verb]lockkit.Item{}}
+		l := w.acquire(w.process(), lockhook.Extend(e))
 		if err := l.Transact(w.t.Context()); err != nil {
 			w.t.Fatal(err)
 		}
 		w.release(l)
-		for _, verb := range []lockkit.Verb{lockkit.VerbTransact, lockkit.VerbRelease} {
+		for _, verb := range []lockhook.Verb{lockhook.VerbTransact, lockhook.VerbRelease} {
 			if e.seen[verb][lockitem.AttrFence] == nil {
 				w.t.Errorf("%s: Write.Seen is %v, want an item with a token", verb, e.seen[verb])
 			}

@@ -3,6 +3,7 @@ package lockkit_test
 import (
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -19,7 +20,7 @@ func TestAcquireAcceptsLockWithoutToken(t *testing.T) {
 					w.t.Error(err)
 				}
 
-				l := w.acquire(w.process(), lockkit.TokenAbove(floor))
+				l := w.acquire(w.process(), lockhook.TokenAbove(floor))
 				defer w.release(l)
 				if l.Token() <= floor {
 					w.t.Errorf("token %d, want more than %d", l.Token(), floor)

@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
@@ -23,7 +23,7 @@ func TestTokenAbove(t *testing.T) {
 						w.putItem(item)
 					}
 					w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Skip: lost, Wait: lease / 100})
-					l := w.acquire(w.process(), lockkit.TokenAbove(floor))
+					l := w.acquire(w.process(), lockhook.TokenAbove(floor))
 					defer w.release(l) // the release fails if the stored token differs from l.Token()
 					if _, takeover := l.Takeover(); l.Token() != max(floor, clock)+1 || takeover != (state == "dead") {
 						t.Errorf("%s lock, floor %d, response %d lost: token %d, takeover %t; want %d and %t", state, floor, lost, l.Token(), takeover, max(floor, clock)+1, state == "dead")
@@ -37,7 +37,7 @@ func TestTokenAbove(t *testing.T) {
 func TestTokenAboveRejectsInvalidFloor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, floor := range []int64{-1, math.MaxInt64} {
-			if _, err := w.process().Acquire(w.t.Context(), name, lease, lockkit.TokenAbove(floor)); err == nil || w.item() != nil {
+			if _, err := w.process().Acquire(w.t.Context(), name, lease, lockhook.TokenAbove(floor)); err == nil || w.item() != nil {
 				t.Errorf("floor %d: got %v, item %v; want an error and no item", floor, err, w.item())
 			}
 		}

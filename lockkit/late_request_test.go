@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -31,7 +32,7 @@ func TestLateAcquireDoesNotReviveConditionCheck(t *testing.T) {
 // The write that raises a token to its floor must fail if another process has raised it meanwhile.
 func TestSlowTokenAboveDoesNotRepeatToken(t *testing.T) {
 	inWorld(t, func(w *world) {
-		floor := lockkit.TokenAbove(1e15)
+		floor := lockhook.TokenAbove(1e15)
 		w.release(w.acquire(w.process()))
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultDelay, Wait: 2 * time.Second})
 

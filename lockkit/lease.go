@@ -12,6 +12,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/releasehook"
 )
@@ -39,7 +40,7 @@ import (
 // suspended. Contenders use the renewal timestamp on the item to schedule polls. They use it to
 // expire a lease only with [WithClockExpiry].
 //
-// Use a lease of at least ten seconds with [Lease.Write], [Lease.Transact] or
+// Use a lease of at least ten seconds with [Lease.Write] or
 // [Lease.ConditionCheck]. A transaction that stalls inside DynamoDB can block renewals for
 // about five seconds.
 type Lease struct {
@@ -48,11 +49,11 @@ type Lease struct {
 	label       string
 	token       int64
 	duration    time.Duration
-	former      *Former         // nil unless acquired by takeover
-	ext         Extension       // may be nil
-	noTTL       bool            // the item must not expire
-	acquired    context.Context // the acquire's context without cancellation, for logs and trace links
-	requests    *atomic.Int64   // from CountRequests; may be nil
+	former      *Former            // nil unless acquired by takeover
+	ext         lockhook.Extension // may be nil
+	noTTL       bool               // the item must not expire
+	acquired    context.Context    // the acquire's context without cancellation, for logs and trace links
+	requests    *atomic.Int64      // from CountRequests; may be nil
 
 	writeSlot slot          // serializes the lease's writes
 	queue     slot          // held by the transaction that is next in line for writeSlot
@@ -89,8 +90,8 @@ type Former struct {
 
 func newLease(a *acquisition, token int64, version string, sent clock.Instant) *Lease {
 	l := &Lease{
-		t: a.t, name: a.name, owner: a.owner, label: a.label, token: token, duration: a.lease,
-		former: a.former, ext: a.ext, noTTL: a.noTTL, requests: a.requests,
+		t: a.t, name: a.name, owner: a.owner, label: a.Label, token: token, duration: a.lease,
+		former: a.former, ext: a.Extension, noTTL: a.NoTTL, requests: a.Requests,
 		writeSlot: make(slot, 1), queue: make(slot, 1), done: make(chan struct{}), contexts: map[*leaseContext]struct{}{},
 		sent: sent, cancelRenewal: func() {},
 	}

@@ -33,11 +33,11 @@ func (o *observation) judgeAge(previous *observation, now clock.Instant) {
 	}
 
 	o.age = 0
-	if o.sent != 0 {
-		o.age = max(now.Wall-o.sent, 0)
+	if o.Sent != 0 {
+		o.age = max(now.Wall-o.Sent, 0)
 	}
 	// If the clocks disagree, every renewal of a live holder looks equally old, so count only the growth.
-	o.abandoned = o.age-previous.age > add(o.lease, abandonedAfter)
+	o.abandoned = o.age-previous.age > add(o.Lease, abandonedAfter)
 }
 
 // matches reports whether r has the observed owner and version.

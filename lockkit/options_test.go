@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -115,8 +116,8 @@ func TestOnHeldRunsOnEachPoll(t *testing.T) {
 		defer w.release(l)
 		time.Sleep(time.Second)
 		w.db.ResetRequests()
-		var seen []lockkit.Sighting
-		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.OnHeld(func(ctx context.Context, s lockkit.Sighting) bool {
+		var seen []lockhook.Sighting
+		_, err := w.process().Acquire(t.Context(), name, lease, lockhook.OnHeld(func(ctx context.Context, s lockhook.Sighting) bool {
 			if ctx.Err() != nil {
 				t.Error("the callback's context is canceled")
 			}
@@ -149,7 +150,7 @@ func TestOnHeldPreservesTakeoverTime(t *testing.T) {
 			var next *lockkit.Lease
 			waited := elapsed(func() {
 				var err error
-				next, err = w.process().Acquire(t.Context(), name, lease, lockkit.OnHeld(func(_ context.Context, s lockkit.Sighting) bool {
+				next, err = w.process().Acquire(t.Context(), name, lease, lockhook.OnHeld(func(_ context.Context, s lockhook.Sighting) bool {
 					if s.Alive {
 						t.Error("a dead holder is reported as alive")
 					}

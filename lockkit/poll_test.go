@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/awserr"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -112,7 +113,7 @@ func TestAdaptivePollingContinuesAfterThrottledPolls(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultThrottle, Count: 12})
 
 		sightings := 0
-		countSightings := lockkit.OnHeld(func(context.Context, lockkit.Sighting) bool {
+		countSightings := lockhook.OnHeld(func(context.Context, lockhook.Sighting) bool {
 			sightings++
 			return false
 		})

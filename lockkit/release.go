@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
@@ -19,8 +20,9 @@ import (
 //
 // Releasing an expired lease succeeds unless the lock was taken over or deleted, in which case
 // the error is an [EndedError]. If the request times out, the lock becomes available after one
-// lease. If an extension rejects the release, Release returns its error and the lease
-// continues.
+// lease.
+//
+// In a job, the runner can reject a release. Release then returns an error, and the lease continues.
 func (l *Lease) Release(ctx context.Context) error {
 	defer l.runReleaseHooks()
 
@@ -132,7 +134,7 @@ const (
 // sendRelease retries the release until it has a definite result or ctx is canceled. Every
 // attempt sends the same write, so a retry can recognize the success of an earlier attempt.
 func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (releaseResult, error) {
-	w := l.newWrite(VerbRelease, l.t.clock.Now())
+	w := l.newWrite(lockhook.VerbRelease, l.t.clock.Now())
 	in, err := l.buildRequest(&w, "")
 	if err != nil {
 		return releaseUnknown, err
@@ -174,7 +176,7 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 }
 
 // resolveRelease determines the outcome of a rejected release from the current item.
-func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
+func (l *Lease) resolveRelease(w *lockhook.Write, item Item) (releaseResult, error) {
 	r, err := lockitem.Decode(item)
 	notOurs := err == nil && r.Exists && (r.Owner != l.owner || r.Token != l.token)
 	if notOurs && l.alreadyReleased(w, item, &r) {
@@ -196,7 +198,7 @@ func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 //   - The lock is free and still has this lease's token.
 //   - A response was lost, and the token has increased although the lease has not expired. No
 //     takeover was possible yet, so the next holder must have found the lock free.
-func (l *Lease) alreadyReleased(w *Write, item Item, r *record) bool {
+func (l *Lease) alreadyReleased(w *lockhook.Write, item Item, r *record) bool {
 	if l.ext != nil {
 		return l.ext.Landed(*w, item)
 	}

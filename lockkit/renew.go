@@ -11,6 +11,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
@@ -139,7 +140,7 @@ func (l *Lease) scheduleRetry(now clock.Instant, err error) time.Duration {
 func (l *Lease) renew(ctx context.Context, retryFor time.Duration) error {
 	version := rand.Text()
 	sent := l.t.clock.Now()
-	w := l.newWrite(VerbRenew, sent)
+	w := l.newWrite(lockhook.VerbRenew, sent)
 	in, err := l.buildRequest(&w, version)
 	if err != nil {
 		return err
@@ -201,12 +202,12 @@ func (l *Lease) renewalTimeout(now clock.Instant) time.Duration {
 
 // buildRequest builds a write that succeeds only if the lease still owns the lock. Every write
 // except a release sets a new record version.
-func (l *Lease) buildRequest(w *Write, version string) (*dynamodb.UpdateItemInput, error) {
+func (l *Lease) buildRequest(w *lockhook.Write, version string) (*dynamodb.UpdateItemInput, error) {
 	owner := attribute.String(l.owner)
 	values := Item{":lko": owner, ":lkf": attribute.Number(l.token)}
-	k := writeKind{verb: VerbRelease, noTTL: l.noTTL}
-	if w.Verb != VerbRelease {
-		k.verb = VerbRenew // VerbTransact uses the same expression as a renewal
+	k := writeKind{verb: lockhook.VerbRelease, noTTL: l.noTTL}
+	if w.Verb != lockhook.VerbRelease {
+		k.verb = lockhook.VerbRenew // VerbTransact uses the same expression as a renewal
 		values[":lkv"] = attribute.String(version)
 		values[":lka"] = stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
 	}
@@ -225,7 +226,7 @@ var errStillHeld = errors.New("DynamoDB rejected the write although this lease s
 // resolveRenewal determines the outcome of a rejected renewal from the current item. It
 // returns nil if an earlier attempt succeeded. Set responseLost if an earlier attempt got no
 // response.
-func (l *Lease) resolveRenewal(w *Write, version string, item Item, responseLost bool) error {
+func (l *Lease) resolveRenewal(w *lockhook.Write, version string, item Item, responseLost bool) error {
 	found, ended := l.stillHeld(item)
 	if ended == nil {
 		ended = l.confirm(found)
@@ -245,7 +246,7 @@ func (l *Lease) resolveRenewal(w *Write, version string, item Item, responseLost
 // rejectionError returns the error for a write that DynamoDB rejected although the lease still
 // owns the lock. The result is the error from Extension.Refuse if there is one, and errStillHeld
 // otherwise.
-func (l *Lease) rejectionError(w *Write, item Item) error {
+func (l *Lease) rejectionError(w *lockhook.Write, item Item) error {
 	if l.ext != nil {
 		if err := l.ext.Refuse(*w, item); err != nil {
 			return &extensionError{err}
@@ -299,7 +300,7 @@ func (l *Lease) confirm(version string) *EndedError {
 }
 
 // wrote notifies the extension of a successful write.
-func (l *Lease) wrote(w *Write, item Item) {
+func (l *Lease) wrote(w *lockhook.Write, item Item) {
 	if l.ext == nil {
 		return
 	}
@@ -309,8 +310,8 @@ func (l *Lease) wrote(w *Write, item Item) {
 	l.ext.Wrote(*w, item)
 }
 
-func (l *Lease) newWrite(verb Verb, sent clock.Instant) Write {
-	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.Wall), Seen: l.seen}
+func (l *Lease) newWrite(verb lockhook.Verb, sent clock.Instant) lockhook.Write {
+	return lockhook.Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.Wall), Seen: l.seen}
 }
 
 // versions lists the record versions that the item may currently have: the last confirmed

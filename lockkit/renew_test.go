@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -35,7 +36,7 @@ func (c duplicatingClient) TransactWriteItems(ctx context.Context, in *dynamodb.
 }
 
 func TestDuplicatedWritesSucceed(t *testing.T) {
-	for _, opts := range [][]lockkit.AcquireOption{nil, {lockkit.Extend(lockkit.NoExtension{})}} {
+	for _, opts := range [][]lockkit.AcquireOption{nil, {lockhook.Extend(lockhook.NoExtension{})}} {
 		inWorld(t, func(w *world) {
 			t := w.t
 			locks, err := lockkit.New(duplicatingClient{w.client}, table)
@@ -63,19 +64,19 @@ func TestDuplicatedWritesSucceed(t *testing.T) {
 
 // rejectingExtension is an extension whose renewal condition always fails.
 type rejectingExtension struct {
-	lockkit.NoExtension
+	lockhook.NoExtension
 	err error
 }
 
-func (rejectingExtension) Add(w lockkit.Write) lockkit.Addition {
-	if w.Verb != lockkit.VerbRenew && w.Verb != lockkit.VerbTransact {
-		return lockkit.Addition{}
+func (rejectingExtension) Add(w lockhook.Write) lockhook.Addition {
+	if w.Verb != lockhook.VerbRenew && w.Verb != lockhook.VerbTransact {
+		return lockhook.Addition{}
 	}
-	return lockkit.Addition{Condition: "attribute_exists(#g)", Names: map[string]string{"#g": "guarded"}}
+	return lockhook.Addition{Condition: "attribute_exists(#g)", Names: map[string]string{"#g": "guarded"}}
 }
 
-func (g rejectingExtension) Refuse(w lockkit.Write, _ lockkit.Item) error {
-	if w.Verb == lockkit.VerbAcquire {
+func (g rejectingExtension) Refuse(w lockhook.Write, _ lockkit.Item) error {
+	if w.Verb == lockhook.VerbAcquire {
 		return nil
 	}
 	return g.err
@@ -90,7 +91,7 @@ func TestRenewalRejectedByExtension(t *testing.T) {
 			if strip {
 				locks = w.processWithoutItems()
 			}
-			l := w.acquire(locks, lockkit.Extend(rejectingExtension{err: errDone}))
+			l := w.acquire(locks, lockhook.Extend(rejectingExtension{err: errDone}))
 			if err := l.Renew(t.Context()); !errors.Is(err, errDone) || l.Err() != nil {
 				t.Errorf("renew: got %v, lease %v; want errDone and a live lease", err, l.Err())
 			}
@@ -98,7 +99,7 @@ func TestRenewalRejectedByExtension(t *testing.T) {
 				t.Errorf("transact: got %v, lease %v, counter %s; want errDone, a live lease and 0", err, l.Err(), w.counter())
 			}
 			w.release(l)
-			l = w.acquire(locks, lockkit.Extend(rejectingExtension{})) // Refuse returns nil
+			l = w.acquire(locks, lockhook.Extend(rejectingExtension{})) // Refuse returns nil
 			if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrStillHeld) || l.Err() != nil {
 				t.Errorf("renew: got %v, lease %v; want errStillHeld and a live lease", err, l.Err())
 			}
@@ -138,7 +139,7 @@ func TestUnknownVersionEndsLease(t *testing.T) {
 func TestLeaseSurvivesRejectionWithUnreadableItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		l := w.acquire(w.processWithoutItems(), lockkit.Extend(rejectingExtension{err: errDone}))
+		l := w.acquire(w.processWithoutItems(), lockhook.Extend(rejectingExtension{err: errDone}))
 		removeFault := w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
 		if err := l.Renew(t.Context()); err == nil || !strings.Contains(err.Error(), "AccessDenied") || l.Err() != nil {
 			t.Errorf("got %v, lease %v; want AccessDeniedException and a live lease", err, l.Err())
@@ -184,9 +185,9 @@ func TestErrorAndVerbStrings(t *testing.T) {
 	golden.Error(t, &lockkit.HeldError{Lock: "a", Table: "t", Holder: "pod-1"}, "labeled holder")
 	golden.Error(t, &lockkit.ElectionError{Lock: "a", Table: "t", Err: errDone}, "election")
 	for got, want := range map[string]string{
-		lockkit.VerbAcquire.String() + lockkit.VerbRenew.String():    "acquirerenew",
-		lockkit.VerbRelease.String() + lockkit.VerbTransact.String(): "releasetransact",
-		lockkit.Verb(9).String():                                     "verb(9)",
+		lockhook.VerbAcquire.String() + lockhook.VerbRenew.String():    "acquirerenew",
+		lockhook.VerbRelease.String() + lockhook.VerbTransact.String(): "releasetransact",
+		lockhook.Verb(9).String():                                      "verb(9)",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q, want %q in it", got, want)

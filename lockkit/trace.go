@@ -30,7 +30,7 @@ type TraceEnd struct {
 	Lock      string
 	Table     string
 	Err       error
-	// Benign is true if Err is an expected outcome: a held lock, a rejection by the extension, a
+	// Benign is true if Err is an expected outcome: a held lock, a tick that needs no run, a
 	// canceled context, or a renewal interrupted by Release.
 	Benign bool
 	Lease  *Lease // set after a successful acquire

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
@@ -220,7 +221,7 @@ func TestTracerMarksBenignErrors(t *testing.T) {
 		t := w.t
 		x := &benignRecorder{}
 		locks := w.process(lockkit.WithTracer(x))
-		l := w.acquire(locks, lockkit.Extend(&ticker{tick: "100"}))
+		l := w.acquire(locks, lockhook.Extend(&ticker{tick: "100"}))
 		_, _ = w.process(lockkit.WithTracer(x)).TryAcquire(t.Context(), name, lease) // fails with ErrHeld
 		w.putItem(with(w.item(), lockitem.AttrPending, n("101")))
 		_ = l.Release(t.Context()) // rejected by the extension
@@ -230,7 +231,7 @@ func TestTracerMarksBenignErrors(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole})
 		time.Sleep(lease/3 + time.Millisecond)
 		w.release(l) // interrupts the heartbeat
-		_, _ = locks.Acquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "100"}))
+		_, _ = locks.Acquire(t.Context(), name, lease, lockhook.Extend(&ticker{tick: "100"}))
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		_, _ = locks.Acquire(ctx, name, lease)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
@@ -276,15 +277,15 @@ func TestTransactChecksItems(t *testing.T) {
 // stepper is an Extension that stores a step number on the lock item. After a lost response, the
 // number shows whether the transaction was applied.
 type stepper struct {
-	lockkit.NoExtension
+	lockhook.NoExtension
 	step string
 }
 
-func (e stepper) Add(w lockkit.Write) lockkit.Addition {
-	if w.Verb != lockkit.VerbTransact {
-		return lockkit.Addition{}
+func (e stepper) Add(w lockhook.Write) lockhook.Addition {
+	if w.Verb != lockhook.VerbTransact {
+		return lockhook.Addition{}
 	}
-	return lockkit.Addition{
+	return lockhook.Addition{
 		Condition: "attribute_not_exists(#step) OR #step < :step", Set: []string{"#step = :step"},
 		Names: map[string]string{"#step": lockitem.AttrStep}, Values: map[string]types.AttributeValue{":step": n(e.step)},
 	}
@@ -295,15 +296,15 @@ func (e stepper) hasStep(item lockkit.Item) bool {
 	return ok && v.Value >= e.step
 }
 
-func (e stepper) Refuse(w lockkit.Write, item lockkit.Item) error {
-	if w.Verb == lockkit.VerbTransact && e.hasStep(item) {
+func (e stepper) Refuse(w lockhook.Write, item lockkit.Item) error {
+	if w.Verb == lockhook.VerbTransact && e.hasStep(item) {
 		return errDone
 	}
 	return nil
 }
 
-func (e stepper) Landed(w lockkit.Write, item lockkit.Item) bool {
-	if w.Verb == lockkit.VerbTransact {
+func (e stepper) Landed(w lockhook.Write, item lockkit.Item) bool {
+	if w.Verb == lockhook.VerbTransact {
 		return e.hasStep(item)
 	}
 	return e.NoExtension.Landed(w, item)
@@ -312,7 +313,7 @@ func (e stepper) Landed(w lockkit.Write, item lockkit.Item) bool {
 func TestTransactWithAnExtension(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		l := w.acquire(w.process(), lockkit.Extend(stepper{step: "5"}))
+		l := w.acquire(w.process(), lockhook.Extend(stepper{step: "5"}))
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDropAnswer})
 		if err := l.Transact(t.Context(), increment()); err != nil {
 			t.Fatal(err)

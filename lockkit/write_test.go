@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/lockkit"
@@ -46,7 +47,7 @@ func TestWriteSendsOneRequest(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		var sent atomic.Int64
-		l := w.acquire(w.process(), lockkit.CountRequests(&sent))
+		l := w.acquire(w.process(), lockhook.CountRequests(&sent))
 		before := w.item()
 		w.db.ResetRequests()
 		if err := l.Write(t.Context(), increment()); err != nil {

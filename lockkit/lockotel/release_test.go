@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -54,17 +55,17 @@ func TestLeaseIsInactiveWhenReleaseReturns(t *testing.T) {
 var errKept = errors.New("the extension keeps the lock")
 
 // keeper is an extension that rejects every release.
-type keeper struct{ lockkit.NoExtension }
+type keeper struct{ lockhook.NoExtension }
 
-func (keeper) Add(w lockkit.Write) lockkit.Addition {
-	if w.Verb != lockkit.VerbRelease {
-		return lockkit.Addition{}
+func (keeper) Add(w lockhook.Write) lockhook.Addition {
+	if w.Verb != lockhook.VerbRelease {
+		return lockhook.Addition{}
 	}
-	return lockkit.Addition{Condition: "attribute_exists(#done)", Names: map[string]string{"#done": "done"}}
+	return lockhook.Addition{Condition: "attribute_exists(#done)", Names: map[string]string{"#done": "done"}}
 }
 
-func (keeper) Refuse(w lockkit.Write, _ lockkit.Item) error {
-	if w.Verb != lockkit.VerbRelease {
+func (keeper) Refuse(w lockhook.Write, _ lockkit.Item) error {
+	if w.Verb != lockhook.VerbRelease {
 		return nil
 	}
 	return errKept
@@ -72,7 +73,7 @@ func (keeper) Refuse(w lockkit.Write, _ lockkit.Item) error {
 
 func TestLeaseStaysActiveAfterRejectedRelease(t *testing.T) {
 	withFixture(t, func(w *fixture) {
-		l, err := w.process(w.client).Acquire(w.t.Context(), name, lease, lockkit.Extend(keeper{}))
+		l, err := w.process(w.client).Acquire(w.t.Context(), name, lease, lockhook.Extend(keeper{}))
 		if err != nil {
 			w.t.Fatal(err)
 		}

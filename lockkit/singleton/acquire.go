@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/cut"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
@@ -31,7 +32,7 @@ type contender struct {
 	timeout clock.Timer             // starts when a holder is observed; nil if policy.patient is true
 	lease   time.Duration           // lease duration of the first observed holder; 0 until then
 	seen    time.Time               // when the first holder was observed
-	holder  lockkit.Sighting        // the holder at the latest poll
+	holder  lockhook.Sighting       // the holder at the latest poll
 	listing listing                 // this run's place in the item's waiting list
 }
 
@@ -50,9 +51,9 @@ func (inv *invocation) acquire(ctx context.Context, claim plan.Claim, res *Resul
 	c.stop = stop
 
 	began := time.Now()
-	lease, err := c.acquireInOrder(waiting, lockkit.TokenAbove(claim.Floor),
-		lockkit.OnHeld(c.onHeld), lockkit.LookEarly(c.pollEarly), lockkit.Labelled(inv.label()), lockkit.KeepTrying(), lockkit.WithoutTTL(),
-		lockkit.Extend(ext), lockkit.CountRequests(&inv.requests), lockkit.OnDate(inv.serverTime.setDate))
+	lease, err := c.acquireInOrder(waiting, lockhook.TokenAbove(claim.Floor),
+		lockhook.OnHeld(c.onHeld), lockhook.LookEarly(c.pollEarly), lockkit.Labelled(inv.label()), lockkit.KeepTrying(), lockkit.WithoutTTL(),
+		lockhook.Extend(ext), lockhook.GetTransact(&ext.transact), lockhook.CountRequests(&inv.requests), lockhook.OnDate(inv.serverTime.setDate))
 	if c.timeout != nil {
 		c.timeout.Stop()
 	}
@@ -121,7 +122,7 @@ func (c *contender) acquireInOrder(ctx context.Context, opts ...lockkit.AcquireO
 }
 
 // onHeld runs on the invocation's goroutine each time Acquire finds the lock held.
-func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool) {
+func (c *contender) onHeld(ctx context.Context, s lockhook.Sighting) (giveUp bool) {
 	tick := c.claim.Delivery.Time
 	early := c.serverTime.read().Until(tick) > 0
 	if early && c.serverTime.waitUntilDue(ctx, c.spec.Name, tick) != nil {
@@ -180,7 +181,7 @@ const maxShownCursor = 120 // bytes
 // pollEarly returns the delay before the next poll, or 0 to poll at the holder's next renewal.
 // It polls early only if the holder is running the same tick. Most ticks finish long before a
 // renewal, and Lambda bills the wait.
-func (c *contender) pollEarly(s lockkit.Sighting) time.Duration {
+func (c *contender) pollEarly(s lockhook.Sighting) time.Duration {
 	if !runsTick(s, c.claim.Delivery.Time) {
 		return 0
 	}

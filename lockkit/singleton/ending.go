@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
@@ -39,7 +40,7 @@ func (e ending) completes() bool {
 
 // addToRelease makes the release record the outcome. After a successful run without a Commit,
 // the release also completes the tick.
-func (e ending) addToRelease(add *wire.Addition, w lockkit.Write) {
+func (e ending) addToRelease(add *wire.Addition, w lockhook.Write) {
 	add.Delete(lockitem.AttrRun)
 	if e.record.Outcome == "" {
 		e.plan.WithdrawStart(add)
@@ -94,8 +95,8 @@ func (e ending) newestHandled() time.Time {
 // wasReleased reports whether item shows that the release was applied. It checks the run record.
 // If the record belongs to another run and the lock has not been acquired again, it checks the
 // last completed tick instead.
-func (e ending) wasReleased(w lockkit.Write, item lockkit.Item) bool {
-	free := lockkit.NoExtension{}.Landed(w, item)
+func (e ending) wasReleased(w lockhook.Write, item lockkit.Item) bool {
+	free := lockhook.NoExtension{}.Landed(w, item)
 	if e.record.Outcome == "" {
 		return free
 	}
@@ -109,7 +110,7 @@ func (e ending) wasReleased(w lockkit.Write, item lockkit.Item) bool {
 
 // explainRejectedRelease returns a pendingError if the release failed because item has a
 // queued tick.
-func (e ending) explainRejectedRelease(w lockkit.Write, item lockkit.Item, clock plan.Clock) error {
+func (e ending) explainRejectedRelease(w lockhook.Write, item lockkit.Item, clock plan.Clock) error {
 	if !e.takesQueued {
 		return nil
 	}
@@ -130,7 +131,7 @@ func (e ending) explainRejectedRelease(w lockkit.Write, item lockkit.Item, clock
 // addToHandover makes a renewal complete the current tick and start the next. The renewal fails if
 // the job is paused or the holder was asked to stop. A stop request that arrived too late to
 // interrupt a Commit therefore still prevents the next tick.
-func (e ending) addToHandover(add *wire.Addition, w lockkit.Write) {
+func (e ending) addToHandover(add *wire.Addition, w lockhook.Write) {
 	add.Put(lockitem.AttrPrev, e.record.Value())
 	add.Put(lockitem.AttrRun, runningRecord(e.next, e.plan.Spec))
 	if e.plan.Kind != plan.Tickless {
@@ -141,14 +142,14 @@ func (e ending) addToHandover(add *wire.Addition, w lockkit.Write) {
 }
 
 // blocksHandover returns an error if item fails a condition of addToHandover.
-func blocksHandover(w lockkit.Write, item lockkit.Item) error {
+func blocksHandover(w lockhook.Write, item lockkit.Item) error {
 	return cmp.Or(plan.CheckHolderStopped(item, w.Token), plan.CheckPaused(item, time.Now()))
 }
 
 // wasHandedOver reports whether item shows that the holder has moved on to the next tick. It checks
 // both the run and prev records, because the run record already names the delivered tick while a
 // backlog is still running.
-func (e ending) wasHandedOver(w lockkit.Write, item lockkit.Item) bool {
+func (e ending) wasHandedOver(w lockhook.Write, item lockkit.Item) bool {
 	if e.next.Tick.IsZero() {
 		return false
 	}

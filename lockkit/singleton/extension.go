@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
@@ -16,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// extension is the [lockkit.Extension] that stores job state with the lease's own writes, so that
+// extension is the [lockhook.Extension] that stores job state with the lease's own writes, so that
 // it needs no extra requests. It serves one acquire and the resulting lease. It only routes each
 // write to the part that decides it:
 //
@@ -24,14 +25,15 @@ import (
 //	transaction       the transactions
 //	release, renewal  the ending
 type extension struct {
-	lockkit.NoExtension
+	lockhook.NoExtension
 
 	serverTime *serverTime
 
 	// The acquire writes these fields on the invocation's goroutine, which alone reads them.
-	claim  plan.Claim
-	record wire.Record
-	found  lockkit.Item // the item before the acquire, or after it if the response was lost
+	claim    plan.Claim
+	record   wire.Record
+	transact lockhook.Transact
+	found    lockkit.Item // the item before the acquire, or after it if the response was lost
 
 	// The invocation's goroutine replaces transactions and ending. Any goroutine that sends a write
 	// uses them, and updates seen.
@@ -50,7 +52,7 @@ func newExtension(inv *invocation, claim plan.Claim) *extension {
 func (e *extension) beginHandler(p plan.Plan, client lockkit.Client, cancel context.CancelCauseFunc) *txn.Sequence {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.transactions = e.transactions.Next(p, client, cancel)
+	e.transactions = e.transactions.Next(p, client, e.transact, cancel)
 	e.ending = ending{}
 	e.seen = endingSeen{}
 	return e.transactions
@@ -68,33 +70,33 @@ func (e *extension) endingSeen() endingSeen {
 	return e.seen
 }
 
-// Add implements [lockkit.Extension].
-func (e *extension) Add(w lockkit.Write) lockkit.Addition {
+// Add implements [lockhook.Extension].
+func (e *extension) Add(w lockhook.Write) lockhook.Addition {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if w.Verb == lockkit.VerbRenew && !e.handingOver() {
-		return lockkit.Addition{}
+	if w.Verb == lockhook.VerbRenew && !e.handingOver() {
+		return lockhook.Addition{}
 	}
 	add := wire.NewAddition()
 	switch w.Verb {
-	case lockkit.VerbAcquire:
+	case lockhook.VerbAcquire:
 		e.addToAcquire(add, w)
-	case lockkit.VerbTransact:
+	case lockhook.VerbTransact:
 		e.transactions.Add(add, w.Token)
-	case lockkit.VerbRenew:
+	case lockhook.VerbRenew:
 		e.ending.addToHandover(add, w)
-	case lockkit.VerbRelease:
+	case lockhook.VerbRelease:
 		e.ending.addToRelease(add, w)
 	}
-	return lockkit.Addition(*add)
+	return lockhook.Addition(*add)
 }
 
-// Refuse implements [lockkit.Extension]. It returns an error if item fails a condition that
+// Refuse implements [lockhook.Extension]. It returns an error if item fails a condition that
 // Add contributed.
-func (e *extension) Refuse(w lockkit.Write, item lockkit.Item) error {
+func (e *extension) Refuse(w lockhook.Write, item lockkit.Item) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if w.Verb == lockkit.VerbAcquire {
+	if w.Verb == lockhook.VerbAcquire {
 		if item == nil {
 			return nil
 		}
@@ -103,9 +105,9 @@ func (e *extension) Refuse(w lockkit.Write, item lockkit.Item) error {
 
 	e.noteStop(w, item)
 	switch w.Verb {
-	case lockkit.VerbTransact:
+	case lockhook.VerbTransact:
 		return e.transactions.ExplainRejection(item)
-	case lockkit.VerbRelease:
+	case lockhook.VerbRelease:
 		return e.ending.explainRejectedRelease(w, item, e.serverTime.read())
 	default:
 		e.noteHandover(w, item)
@@ -120,30 +122,30 @@ func (e *extension) Refuse(w lockkit.Write, item lockkit.Item) error {
 	}
 }
 
-// Wrote implements [lockkit.Extension]. It records the state that a successful write observed.
-func (e *extension) Wrote(w lockkit.Write, item lockkit.Item) {
+// Wrote implements [lockhook.Extension]. It records the state that a successful write observed.
+func (e *extension) Wrote(w lockhook.Write, item lockkit.Item) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch w.Verb {
-	case lockkit.VerbAcquire:
+	case lockhook.VerbAcquire:
 		e.found = item
 		return
-	case lockkit.VerbRenew:
+	case lockhook.VerbRenew:
 		e.noteStop(w, item)
 		e.noteHandover(w, item)
-	case lockkit.VerbTransact:
+	case lockhook.VerbTransact:
 		e.noteStop(w, item)
 	default: // a release needs no further handling
 	}
 	e.transactions.ObserveStep(w.Owner, w.Token, item)
 }
 
-// Landed implements [lockkit.Extension]. It reports whether item shows that a transaction or
+// Landed implements [lockhook.Extension]. It reports whether item shows that a transaction or
 // release with a lost response was applied.
-func (e *extension) Landed(w lockkit.Write, item lockkit.Item) bool {
+func (e *extension) Landed(w lockhook.Write, item lockkit.Item) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if w.Verb == lockkit.VerbTransact {
+	if w.Verb == lockhook.VerbTransact {
 		return e.transactions.WasApplied(item)
 	}
 	if done, err := plan.DoneTick(item); err == nil {
@@ -153,7 +155,7 @@ func (e *extension) Landed(w lockkit.Write, item lockkit.Item) bool {
 }
 
 // addToAcquire makes the acquire write the run record, under the claim's conditions.
-func (e *extension) addToAcquire(add *wire.Addition, w lockkit.Write) {
+func (e *extension) addToAcquire(add *wire.Addition, w lockhook.Write) {
 	e.record.Owner = w.Owner
 	e.record.Started = w.Sent
 	add.Put(lockitem.AttrRun, runningRecord(e.record, e.claim.Spec))
@@ -176,7 +178,7 @@ func runningRecord(r wire.Record, spec job.Spec) types.AttributeValue {
 }
 
 // noteStop stops the handler if item has a stop request for this lease.
-func (e *extension) noteStop(w lockkit.Write, item lockkit.Item) {
+func (e *extension) noteStop(w lockhook.Write, item lockkit.Item) {
 	if d, ok := errors.AsType[*plan.DeclinedError](plan.CheckHolderStopped(item, w.Token)); ok {
 		e.transactions.Stop(&stopError{Stop{By: d.Stopped.By, Tick: d.Stopped.Tick}})
 	}
@@ -187,7 +189,7 @@ func (e *extension) handingOver() bool {
 	return !e.ending.next.Tick.IsZero() && e.seen.handedOver == nil
 }
 
-func (e *extension) noteHandover(w lockkit.Write, item lockkit.Item) {
+func (e *extension) noteHandover(w lockhook.Write, item lockkit.Item) {
 	if e.ending.wasHandedOver(w, item) {
 		e.seen.handedOver = item
 	}

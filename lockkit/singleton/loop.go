@@ -68,10 +68,10 @@ func (r *Run) beginLoop(ctx context.Context) error {
 
 	switch {
 	case err == nil && earlier.Failed != nil && r.advanced:
-		r.transactions.RecordRestart(ctx, r.lease, r.ignored(itemloop.CalledAgain, earlier.Failed))
+		r.transactions.RecordRestart(ctx, r.ignored(itemloop.CalledAgain, earlier.Failed))
 	case errors.Is(err, txn.ErrYielded) && earlier.Called && r.plan.Cursor == "":
 		if r.advanced { // the next run skips the finished pages, even if the retry has cleared them
-			r.transactions.RecordRestart(ctx, r.lease, r.ignoredRecord(itemloop.CalledAfterYield))
+			r.transactions.RecordRestart(ctx, r.ignoredRecord(itemloop.CalledAfterYield))
 		}
 		r.warn("the handler called its loop again after a yield: if it also cleared its output again, this run's pages are lost; remove the retry")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
@@ -27,7 +28,7 @@ import (
 type policy interface {
 	// onHeld is called each time the lock is found held, and reports whether to stop waiting. It
 	// may write a request for the holder to the item.
-	onHeld(ctx context.Context, s lockkit.Sighting) bool
+	onHeld(ctx context.Context, s lockhook.Sighting) bool
 	// patient reports whether the run waits until only WorkTime is left, instead of for one
 	// lease.
 	patient() bool
@@ -68,7 +69,7 @@ func (c *contender) newPolicy() policy {
 // in fact just crashed, the observer invokes the job again later.
 type leaveToHolder struct{ alive bool }
 
-func (p *leaveToHolder) onHeld(_ context.Context, s lockkit.Sighting) bool {
+func (p *leaveToHolder) onHeld(_ context.Context, s lockhook.Sighting) bool {
 	p.alive = s.Alive || s.OnSchedule
 	return p.alive
 }
@@ -90,7 +91,7 @@ type skipWhenAlive struct {
 	sameTick bool // the last observed holder is running this tick
 }
 
-func (p *skipWhenAlive) onHeld(_ context.Context, s lockkit.Sighting) bool {
+func (p *skipWhenAlive) onHeld(_ context.Context, s lockhook.Sighting) bool {
 	p.alive = p.alive || s.Alive
 	p.sameTick = runsTick(s, p.tick.Time)
 	return s.Alive
@@ -118,7 +119,7 @@ type skipAtOnce struct {
 	onSchedule bool // the tick was skipped because the holder's last heartbeat is recent
 }
 
-func (p *skipAtOnce) onHeld(ctx context.Context, s lockkit.Sighting) bool {
+func (p *skipAtOnce) onHeld(ctx context.Context, s lockhook.Sighting) bool {
 	if p.skipWhenAlive.onHeld(ctx, s) {
 		return true
 	}
@@ -137,7 +138,7 @@ func (p *skipAtOnce) outcome() (Outcome, error) {
 // Skipped from Blocked.
 type waitForLock struct{ skipWhenAlive }
 
-func (p *waitForLock) onHeld(ctx context.Context, s lockkit.Sighting) bool {
+func (p *waitForLock) onHeld(ctx context.Context, s lockhook.Sighting) bool {
 	p.skipWhenAlive.onHeld(ctx, s)
 	return false
 }
@@ -154,7 +155,7 @@ type queue struct {
 	done      time.Time // the last completed tick, if it is this tick or a newer one
 }
 
-func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
+func (p *queue) onHeld(ctx context.Context, s lockhook.Sighting) bool {
 	alive := p.skipWhenAlive.onHeld(ctx, s)
 	if p.tick.Time.IsZero() || p.tick.Force {
 		return alive // forced runs and runs without a tick cannot be queued
@@ -176,7 +177,7 @@ func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 // enqueue queues the tick for the observed holder. It has no effect if this tick or a newer
 // one is already queued, running or completed. It reports whether the holder is confirmed to
 // still hold the lock.
-func (p *queue) enqueue(ctx context.Context, s lockkit.Sighting) bool {
+func (p *queue) enqueue(ctx context.Context, s lockhook.Sighting) bool {
 	rejected, err := p.contender.writeIfHeld(ctx, s, wire.Update{
 		Expression: "SET #pending = :tick",
 		Condition: "(attribute_not_exists(#pending) OR #pending < :tick) AND (attribute_not_exists(#tick) OR #tick < :tick) AND " +
@@ -230,7 +231,7 @@ type supersede struct {
 	err           error  // error of the last stop request
 }
 
-func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
+func (p *supersede) onHeld(ctx context.Context, s lockhook.Sighting) bool {
 	alive := p.skipWhenAlive.onHeld(ctx, s)
 	run, ours := holderRun(s)
 	p.newer = ours && run.Tick.After(p.tick.Time)
@@ -252,14 +253,14 @@ func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 // mayStop reports whether the holder may be asked to stop: it must be running an older tick,
 // and the run before it must not have been stopped. The second check cannot become stale,
 // because the prev record does not change while the holder runs its tick.
-func (p *supersede) mayStop(s lockkit.Sighting) bool {
+func (p *supersede) mayStop(s lockhook.Sighting) bool {
 	run, ours := holderRun(s)
 	before, _ := wire.ReadRecord(s.Item[lockitem.AttrPrev])
 	runsOlderTick := !p.tick.Time.IsZero() && !run.Tick.IsZero() && run.Tick.Before(p.tick.Time)
 	return ours && runsOlderTick && before.Outcome != string(Stopped)
 }
 
-func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
+func (p *supersede) requestStop(ctx context.Context, s lockhook.Sighting) {
 	rejected, err := p.contender.writeIfHeld(ctx, s, wire.Update{
 		Expression: "SET #stop = :stop",
 		Condition:  "#run.#t < :tick AND (attribute_not_exists(#stop.#token) OR #stop.#token <> :token)",
@@ -301,7 +302,7 @@ func (p *supersede) outcome() (Outcome, error) {
 // writeIfHeld applies u if the observed holder still holds the lock. It returns the item if the
 // condition failed, and nil on success. After a lost response, the retry fails its condition
 // because the first attempt was applied.
-func (c *contender) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wire.Update) (rejected lockkit.Item, err error) {
+func (c *contender) writeIfHeld(ctx context.Context, s lockhook.Sighting, u wire.Update) (rejected lockkit.Item, err error) {
 	u.Key, err = c.locks.Key(c.spec.Name)
 	if err != nil {
 		return nil, err
@@ -322,7 +323,7 @@ func (c *contender) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wire.
 
 // holderRun returns the holder's run record. It reports false if the holder is a different kind
 // of lock client, in which case any record on the item is stale.
-func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
+func holderRun(s lockhook.Sighting) (r wire.Record, ok bool) {
 	r, ok = wire.ReadRecord(s.Item[lockitem.AttrRun])
 	if !ok || r.Owner != s.Owner {
 		return wire.Record{}, false
@@ -331,7 +332,7 @@ func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
 }
 
 // runsTick reports whether the holder is running the given tick.
-func runsTick(s lockkit.Sighting, tick time.Time) bool {
+func runsTick(s lockhook.Sighting, tick time.Time) bool {
 	run, ok := holderRun(s)
 	return ok && !tick.IsZero() && run.Tick.Equal(tick)
 }

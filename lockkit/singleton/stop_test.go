@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -38,21 +37,6 @@ func TestStopRejectsNextCheckpoint(t *testing.T) {
 		w.want(res, err, singleton.Stopped)
 		w.requests("WWWwW")
 		w.wantSum("2", time.Time{})
-	})
-}
-
-func TestStopReachesRunThatOnlyCallsTransact(t *testing.T) {
-	inWorld(t, func(w *world) {
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			w.requestStop(run.Token())
-			lease, err := lockkit.LeaseFromContext(ctx)
-			for i := 0; i < 60 && err == nil; i++ {
-				time.Sleep(time.Second)
-				err = lease.Transact(ctx)
-			}
-			return err
-		})
-		w.want(res, err, singleton.Stopped)
 	})
 }
 

@@ -125,15 +125,15 @@ func (l *dateLocks) holdSchedule(ctx context.Context, spec job.Spec) (*lockkit.L
 	}
 
 	former, tookOver := lease.Takeover()
-	owner, _ := before.Item[lockkit.AttrOwner].(*types.AttributeValueMemberS)
-	run := before.Item[lockkit.AttrRun]
+	owner, _ := before.Item[lockitem.AttrOwner].(*types.AttributeValueMemberS)
+	run := before.Item[lockitem.AttrRun]
 	if !tookOver || run == nil || owner == nil || owner.Value != former.Owner {
 		return lease, nil
 	}
 
 	_, err = l.client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
 		TableName: table, Key: key, UpdateExpression: aws.String("SET #prev = :run"),
-		ExpressionAttributeNames: map[string]string{"#prev": lockkit.AttrPrev}, ExpressionAttributeValues: lockkit.Item{":run": run},
+		ExpressionAttributeNames: map[string]string{"#prev": lockitem.AttrPrev}, ExpressionAttributeValues: lockkit.Item{":run": run},
 	})
 	if err != nil {
 		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)

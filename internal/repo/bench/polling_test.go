@@ -13,12 +13,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/repo/conflicts"
 	"github.com/solotick/solotick/lockkit"
 )
 
 // atRenewals selects the polling schedule of elections and job runs.
-var atRenewals = lockkit.OnHeld(func(context.Context, lockkit.Sighting) bool { return false })
+var atRenewals = lockhook.OnHeld(func(context.Context, lockhook.Sighting) bool { return false })
 
 // TestShortWaits measures the wait for a lock that each caller holds for 30 ms, without any option.
 func TestShortWaits(t *testing.T) {

@@ -35,7 +35,7 @@ func contenderMutants() []mutant {
 		one("giving up an acquire frees any holder's lock", "expression.go", "		e.condition = ifOwner\n", "		e.condition = ifOwner + \" OR attribute_exists(#lko)\"\n"),
 		{"acquire overwrites unrelated attributes", []edit{
 			{"expression.go", "	{\"#lkr\", lockitem.AttrRun},\n", "	{\"#lkr\", lockitem.AttrRun},\n	{\"#note\", \"note\"},\n"},
-			{"expression.go", "		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n", "		{\"#note\", k.verb == VerbAcquire, false},\n		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n"},
+			{"expression.go", "		{\"#lkh\", k.verb == lockhook.VerbAcquire, k.labeled},\n", "		{\"#note\", k.verb == lockhook.VerbAcquire, false},\n		{\"#lkh\", k.verb == lockhook.VerbAcquire, k.labeled},\n"},
 		}},
 		one("clock expiry ignores the skew", "acquire_request.go", "a.t.cfg.expirySkew", "0"),
 	}

@@ -23,7 +23,7 @@ func holderMutants() []mutant {
 		one("there is no safety margin", "lease.go", "return time.Duration(l.t.cfg.margin * float64(l.duration))", "return 0"),
 		one("the heartbeat waits for the lease's end", "renew.go", "max(l.duration/3-(now.Mono", "max(l.duration-l.margin()-(now.Mono"),
 		{"renewal checks only the owner", []edit{
-			{"renew.go", "	return l.t.updateItem(", `	if k.verb == VerbRenew {
+			{"renew.go", "	return l.t.updateItem(", `	if k.verb == lockhook.VerbRenew {
 		delete(values, ":lkf")
 		for i := range k.versions {
 			delete(values, versionPlaceholder(i))
@@ -35,8 +35,8 @@ func holderMutants() []mutant {
 		one("renewal recreates a deleted item", "expression.go", "setRenew, \"\"\n		e.condition = ifVersions(k.versions)\n",
 			"setRenew, \"\"\n		e.condition = ifVersions(k.versions) + \" OR attribute_not_exists(#lkf)\"\n"),
 		one("confirming a version drops later pending versions", "renew.go", "(*v)[i:]...)", "(*v)[i])"),
-		one("release accepts any owner", "expression.go", "	case VerbRelease:\n		e.condition = ifVersions(k.versions)\n",
-			"	case VerbRelease:\n		e.condition = ifVersions(k.versions) + \" OR attribute_exists(#lko)\"\n"),
+		one("release accepts any owner", "expression.go", "	case lockhook.VerbRelease:\n		e.condition = ifVersions(k.versions)\n",
+			"	case lockhook.VerbRelease:\n		e.condition = ifVersions(k.versions) + \" OR attribute_exists(#lko)\"\n"),
 		one("rejected release counts as successful", "release.go", "		return releaseFinal, ended\n", "		return releaseFinal, nil\n"),
 		one("ended lease does not cancel its contexts", "lease.go", "	for c := range l.contexts {\n		c.cancel(l.ended)\n", "	for range l.contexts {\n"),
 		one("ended lease does not stop its timer", "lease.go", "	l.timer.Stop()\n", ""),

@@ -8,6 +8,7 @@ import (
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/firstrun"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
@@ -82,7 +83,7 @@ func (c Claim) Unobserved(p wire.Progress, item lockkit.Item, clock Clock) bool 
 func (c Claim) Closes() bool { return c.Open.IsOpen() && !c.Delivery.Partitioned }
 
 // Require adds the claim's conditions to an acquire. [Claim.Check] mirrors them.
-func (c Claim) Require(add *wire.Addition, w lockkit.Write, clock Clock) {
+func (c Claim) Require(add *wire.Addition, w lockhook.Write, clock Clock) {
 	c.proposeStart(add, clock)
 	if c.Once() {
 		newest, _ := c.newestTick(w.Seen, clock) // Check reports an invalid queued tick

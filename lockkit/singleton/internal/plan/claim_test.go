@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
@@ -118,7 +119,7 @@ func TestAcquireConditionsAndTheirChecks(t *testing.T) {
 		"partition":                   {plan.Claim{Spec: split, Delivery: partition(10, 0), Chained: true}, "paused tick", done(10), "duplicate"},
 	} {
 		add := wire.NewAddition()
-		c.claim.Require(add, lockkit.Write{}, noon)
+		c.claim.Require(add, lockhook.Write{}, noon)
 		read := slices.DeleteFunc(slices.Sorted(maps.Keys(add.Names)), func(alias string) bool {
 			return !strings.Contains(add.Condition, "attribute_not_exists("+alias)
 		})

@@ -56,7 +56,7 @@ func (t *Sequence) BeginLoop() error {
 
 // RecordRestart stores the record of a loop that the handler called again, so that a crash cannot hide the
 // repeated or cleared pages. If that write fails, the next transaction or the release stores the record.
-func (t *Sequence) RecordRestart(ctx context.Context, lease *lockkit.Lease, record wire.Ignored) {
+func (t *Sequence) RecordRestart(ctx context.Context, record wire.Ignored) {
 	t.mu.Lock()
 	known := t.plan.Ignored
 	t.plan.Ignored = known.Or(record)
@@ -69,7 +69,7 @@ func (t *Sequence) RecordRestart(ctx context.Context, lease *lockkit.Lease, reco
 	select {
 	case t.queue <- struct{}{}: // [Sequence.Add] must not take this write for a concurrent Checkpoint
 		defer func() { <-t.queue }()
-		_ = lease.Transact(ctx)
+		_ = t.transact(ctx)
 	case <-ctx.Done():
 	}
 }

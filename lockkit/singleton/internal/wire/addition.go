@@ -6,12 +6,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
-	"github.com/solotick/solotick/lockkit"
 )
 
 // Addition builds the expressions that a run adds to a write of its lease.
-type Addition lockkit.Addition
+type Addition lockhook.Addition
 
 // NewAddition returns an empty Addition.
 func NewAddition() *Addition {

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -109,8 +110,8 @@ func Completed(item lockkit.Item, tick time.Time) bool {
 // alive. A takeover takes as long as the holder's lease.
 func (s Store) Vacate(ctx context.Context, name string) (token int64, err error) {
 	// Unlike GiveUpOnSchedule, OnHeld omits the quick polls, which a dead holder would waste.
-	isAlive := func(_ context.Context, seen lockkit.Sighting) bool { return seen.Alive || seen.OnSchedule }
-	lease, err := s.Locks.Acquire(ctx, name, job.DefaultLease, lockkit.OnHeld(isAlive), lockkit.WithoutTTL(), lockkit.CountRequests(s.Requests))
+	isAlive := func(_ context.Context, seen lockhook.Sighting) bool { return seen.Alive || seen.OnSchedule }
+	lease, err := s.Locks.Acquire(ctx, name, job.DefaultLease, lockhook.OnHeld(isAlive), lockkit.WithoutTTL(), lockhook.CountRequests(s.Requests))
 	if err != nil {
 		return 0, err
 	}
