@@ -224,7 +224,7 @@ func TestTakeoverAfterProcessDies(t *testing.T) {
 			if took := time.Since(ended); took < stableLease*2/3 {
 				t.Errorf("takeover %s after the process died, too early for a lease of %s", took, stableLease)
 			}
-			if waited := time.Duration(res.WaitedMS) * time.Millisecond; waited > testJob.Contend() {
+			if waited := time.Duration(res.WaitedMS) * time.Millisecond; waited > testJob.TakeoverWait() {
 				t.Errorf("waited %s, longer than lease and margin", waited)
 			}
 		})

@@ -23,11 +23,11 @@ type record = lockitem.Record
 
 // formerOf returns the record's holder in the form that Lease.Takeover reports. It returns nil if
 // the lock is free.
-func formerOf(r *record) *Former {
+func formerOf(r *record) *PreviousHolder {
 	if !r.Held() {
 		return nil
 	}
-	return &Former{Owner: r.Owner, Holder: r.Holder, Token: r.Token, Lease: r.Lease}
+	return &PreviousHolder{Owner: r.Owner, Holder: r.Holder, Token: r.Token, Lease: r.Lease}
 }
 
 // wallTime converts a time since the Unix epoch. It maps 0 to the zero Time.

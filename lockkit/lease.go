@@ -49,7 +49,7 @@ type Lease struct {
 	label       string
 	token       int64
 	duration    time.Duration
-	former      *Former            // nil unless acquired by takeover
+	former      *PreviousHolder    // nil unless acquired by takeover
 	ext         lockhook.Extension // may be nil
 	noTTL       bool               // the item must not expire
 	acquired    context.Context    // the acquire's context without cancellation, for logs and trace links
@@ -79,9 +79,9 @@ type Lease struct {
 	releaseErr          error
 }
 
-// Former describes the previous holder after a takeover. That holder stopped renewing without
+// PreviousHolder describes the previous holder after a takeover. That holder stopped renewing without
 // releasing the lock.
-type Former struct {
+type PreviousHolder struct {
 	Owner  string // owner ID of the previous lease
 	Holder string // the previous holder's label, if any
 	Token  int64  // fencing token of the previous lease
@@ -139,9 +139,9 @@ func (l *Lease) Duration() time.Duration { return l.duration }
 
 // Takeover returns the previous holder if the lease was acquired by takeover. If the lock was
 // free, ok is false.
-func (l *Lease) Takeover() (former Former, ok bool) {
+func (l *Lease) Takeover() (former PreviousHolder, ok bool) {
 	if l.former == nil {
-		return Former{}, false
+		return PreviousHolder{}, false
 	}
 	return *l.former, true
 }

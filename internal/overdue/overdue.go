@@ -23,7 +23,7 @@ func RetryWindow(spec job.Spec, window time.Duration) time.Duration {
 	timeout := cmp.Or(spec.Timeout, job.DefaultTimeout)
 	attempts := time.Duration(spec.Retries+1) * timeout
 	waits := time.Duration(spec.Retries*(spec.Retries+1)/2) * time.Minute // Lambda retries after one minute, then after two
-	return window + time.Minute + min(attempts+waits, cmp.Or(spec.MaxAge, job.MaxAge)+timeout)
+	return window + time.Minute + min(attempts+waits, cmp.Or(spec.MaxAge, job.LongestMaxAge)+timeout)
 }
 
 // Watch holds the state needed to decide whether a job is overdue.

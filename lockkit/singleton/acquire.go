@@ -91,7 +91,7 @@ func (c *contender) whyNotAcquired(err error, waited time.Duration) verdict {
 	outOfTime := errors.Is(err, ErrOutOfTime)
 	if errors.Is(err, lockkit.ErrHeld) || outOfTime || errors.Is(err, errTakeoverTimeout) {
 		switch outcome, why := c.policy.outcome(); {
-		case outcome.Err():
+		case outcome.IsError():
 			return verdict{outcome, fmt.Errorf("%w: %w", why, err)}
 		case outcome != "":
 			c.warnIfShared(c.holder.Item, c.res)

@@ -31,7 +31,7 @@ func (inv *invocation) admit(ctx context.Context, claim plan.Claim, res *Result)
 
 	working, stop := inv.budget.workContext(ctx)
 	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, inv.spec.Contend())
+	ctx, cancel := context.WithTimeout(ctx, inv.spec.TakeoverWait())
 	defer cancel()
 
 	store := inv.store()

@@ -86,7 +86,7 @@ func Handler(locks *lockkit.LockTable, spec job.Spec, work Work, opts ...Option)
 // adds one read, and one write to record the tick. Do never continues a tick by itself; see
 // package reconcile.
 //
-// Do returns an [OutcomeError] if [Outcome.Err] is true. It returns a different error if the
+// Do returns an [OutcomeError] if [Outcome.IsError] is true. It returns a different error if the
 // run cannot start: the spec or tick is invalid, ctx is canceled, or the deadline is too
 // close.
 func Do(ctx context.Context, locks *lockkit.LockTable, spec job.Spec, tick events.Tick, work Work, opts ...Option) (Result, error) {

@@ -216,12 +216,12 @@ func TestEachRunIsOneLogLine(t *testing.T) {
 
 func TestOutcomesThatAreErrors(t *testing.T) {
 	for _, o := range []singleton.Outcome{singleton.Failed, singleton.Lost, singleton.OutOfTime, singleton.Blocked} {
-		if !o.Err() {
+		if !o.IsError() {
 			t.Errorf("%s: Err() = false, want true", o)
 		}
 	}
 	for _, o := range []singleton.Outcome{singleton.Completed, singleton.Skipped, singleton.Duplicate, singleton.Superseded, singleton.Expired} {
-		if o.Err() {
+		if o.IsError() {
 			t.Errorf("%s: Err() = true, want false", o)
 		}
 	}
@@ -270,7 +270,7 @@ func TestBreakpointExtendsDeadline(t *testing.T) {
 				ctx, cancel := context.WithTimeout(w.lambda("req-1"), spec.Timeout) // as in aws-lambda-go
 				defer cancel()
 				res, err := handler(ctx, json.RawMessage(input))
-				if res.Outcome != test.want || (err != nil) != test.want.Err() {
+				if res.Outcome != test.want || (err != nil) != test.want.IsError() {
 					t.Errorf("%s, %v; want %s", res.Outcome, err, test.want)
 				}
 				if left := spec.Timeout - worked; test.want == singleton.OutOfTime && (!errors.Is(err, singleton.ErrOutOfTime) || left < time.Second || left > 5*time.Second) {

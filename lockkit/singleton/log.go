@@ -19,7 +19,7 @@ import (
 func (r *Result) log(ctx context.Context, logger *slog.Logger, stack string) {
 	level := slog.LevelInfo
 	switch {
-	case r.Outcome.Err(), r.Outcome == "":
+	case r.Outcome.IsError(), r.Outcome == "":
 		level = slog.LevelError
 	case r.Warning != "", r.Error != "", r.Gap != nil:
 		level = slog.LevelWarn

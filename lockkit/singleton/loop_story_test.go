@@ -219,7 +219,7 @@ func (y *story) deliver(spec job.Spec, tick events.Tick, work singleton.Work) {
 		return
 	}
 	for range 3 {
-		if y.once(spec, tick, work); !y.last.Outcome.Err() && y.last.Outcome != singleton.Continued {
+		if y.once(spec, tick, work); !y.last.Outcome.IsError() && y.last.Outcome != singleton.Continued {
 			return
 		}
 	}

@@ -150,7 +150,7 @@ func (w *world) crash(label string, s job.Spec, tick events.Tick) {
 // is a failure.
 func (w *world) want(res singleton.Result, err error, outcome singleton.Outcome) {
 	w.Helper()
-	if res.Outcome != outcome || (err != nil) != outcome.Err() {
+	if res.Outcome != outcome || (err != nil) != outcome.IsError() {
 		w.Fatalf("outcome %q, error %v, want %q\n%+v", res.Outcome, err, outcome, res)
 	}
 }

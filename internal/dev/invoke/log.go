@@ -78,7 +78,7 @@ func (p *logPrinter) flush(process string, response *lambda.Result) {
 		if line.Result != nil && line.Result.AssumedStart {
 			p.onAssumedStart()
 		}
-		if line.Result != nil && !line.Result.Outcome.Err() {
+		if line.Result != nil && !line.Result.Outcome.IsError() {
 			p.printWarnings(line.Result.Result, response)
 		}
 	}

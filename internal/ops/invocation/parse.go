@@ -31,7 +31,7 @@ func OutcomeOf(message string) (outcome, cause string) {
 		job, _ := strconv.QuotedPrefix(rest) // A malformed name fails the check below.
 		_, rest, _ = strings.Cut(rest[len(job):], ": ")
 		outcome, cause, is = strings.Cut(rest, ": ")
-		isOutcome := singleton.Outcome(outcome).Err() || strings.HasPrefix(cause, trigger.NotRun)
+		isOutcome := singleton.Outcome(outcome).IsError() || strings.HasPrefix(cause, trigger.NotRun)
 		if is && isOutcome {
 			return outcome, cause
 		}

@@ -322,7 +322,7 @@ func (x *export) deliver(tick events.Tick) singleton.Result {
 		options = append(options, singleton.WithFinal(work))
 	}
 	result, err := singleton.Do(ctx, x.table, x.spec, tick, work, options...)
-	if (err != nil) != result.Outcome.Err() {
+	if (err != nil) != result.Outcome.IsError() {
 		x.Errorf("%+v: %v", result, err)
 	}
 	return result

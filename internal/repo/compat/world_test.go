@@ -77,7 +77,7 @@ func (w *world) invoke(spec job.Spec, tick events.Tick, work singleton.Work) sin
 	defer cancel()
 
 	result, err := singleton.Do(ctx, w.table, spec, tick, work, singleton.WithPublisher(w))
-	if (err != nil) != result.Outcome.Err() {
+	if (err != nil) != result.Outcome.IsError() {
 		w.Errorf("%+v: %v", result, err)
 	}
 	return result

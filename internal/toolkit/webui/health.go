@@ -22,7 +22,7 @@ func BadgeOf(outcome string) Badge {
 	switch o := singleton.Outcome(outcome); {
 	case o == singleton.Completed:
 		return Badge{Kind: "done", Symbol: "✓", Text: "done"}
-	case o.Err(), outcome == "died": // as `solotick status` calls a run that did not record its end
+	case o.IsError(), outcome == "died": // as `solotick status` calls a run that did not record its end
 		return Badge{Kind: "failed", Symbol: "✕", Text: text}
 	case o == singleton.Continued:
 		return Badge{Kind: "other", Symbol: "»", Text: text}

@@ -69,19 +69,19 @@ const (
 
 // Limits of the settings in a Spec. Most come from lockkit, Lambda or EventBridge.
 const (
-	MinLease    = time.Second
-	MaxLease    = 24 * time.Hour
-	MinMargin   = time.Second // lower bound of the default ContendMargin
-	MinReserve  = 100 * time.Millisecond
-	MinWork     = time.Second // minimum WorkTime
-	MinTimeout  = time.Second
-	MinMemoryMB = 128
-	MaxMemoryMB = 10240
-	MaxRetries  = 2
-	MinAge      = time.Minute
-	MaxAge      = 6 * time.Hour
-	MinInterval = time.Minute
-	MaxName     = 2043 // bytes: DynamoDB's partition key limit minus "LOCK#"
+	MinLease       = time.Second
+	MaxLease       = 24 * time.Hour
+	MinMargin      = time.Second // lower bound of the default ContendMargin
+	MinReserve     = 100 * time.Millisecond
+	MinWork        = time.Second // minimum WorkTime
+	MinTimeout     = time.Second
+	MinMemoryMB    = 128
+	MaxMemoryMB    = 10240
+	MaxRetries     = 2
+	ShortestMaxAge = time.Minute
+	LongestMaxAge  = 6 * time.Hour
+	MinInterval    = time.Minute
+	MaxName        = 2043 // bytes: DynamoDB's partition key limit minus "LOCK#"
 	// MaxCursorLimit bounds MaxCursor, in bytes.
 	MaxCursorLimit = 4096
 )
@@ -159,7 +159,7 @@ type Spec struct {
 	Retries int
 
 	// MaxAge is the age after which a tick expires instead of running. It must be between the
-	// constants MinAge and MaxAge. It does not apply to manual runs. The age is checked when the tick
+	// constants ShortestMaxAge and LongestMaxAge. It does not apply to manual runs. The age is checked when the tick
 	// arrives, so a tick that then waits for the lock can start later.
 	//
 	// The default is no limit.
@@ -256,15 +256,15 @@ func (s Spec) WithDefaults() Spec {
 	return s
 }
 
-// Contend returns Lease + ContendMargin: how long a run waits for a holder with the same
+// TakeoverWait returns Lease + ContendMargin: how long a run waits for a holder with the same
 // lease. It excludes the lock table's takeover delay.
-func (s Spec) Contend() time.Duration {
+func (s Spec) TakeoverWait() time.Duration {
 	s = s.WithDefaults()
 	return s.Lease + s.ContendMargin
 }
 
-// Overhead returns Contend + Reserve: the time that may be unavailable to the handler. A run
+// Overhead returns TakeoverWait + Reserve: the time that may be unavailable to the handler. A run
 // is rejected unless its deadline is more than Overhead + WorkTime - MinWork away.
 func (s Spec) Overhead() time.Duration {
-	return s.Contend() + s.WithDefaults().Reserve
+	return s.TakeoverWait() + s.WithDefaults().Reserve
 }

@@ -157,8 +157,8 @@ func TestDefaults(t *testing.T) {
 		t.Errorf("without a lease the defaults are %+v", d)
 	}
 	short := job.Spec{Lease: time.Second}
-	if short.Contend() != 2*time.Second || short.Overhead() != 4*time.Second {
-		t.Errorf("contend %s, overhead %s, want 2s and 4s", short.Contend(), short.Overhead())
+	if short.TakeoverWait() != 2*time.Second || short.Overhead() != 4*time.Second {
+		t.Errorf("contend %s, overhead %s, want 2s and 4s", short.TakeoverWait(), short.Overhead())
 	}
 }
 

@@ -45,7 +45,7 @@ func CrashEverywhere(t *testing.T, spec job.Spec, program Program, check func(w 
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range r.Wrong() {
+	for _, p := range r.Failures() {
 		t.Errorf("%s: %s", r.Job, p)
 	}
 	return r

@@ -34,7 +34,7 @@ func TestIdempotentJobPassesEveryPoint(t *testing.T) {
 // failedAt lists the failed points by request number and abbreviated fault name.
 func failedAt(r singletontest.Report) []string {
 	var at []string
-	for _, p := range r.Wrong() {
+	for _, p := range r.Failures() {
 		name, rest, _ := strings.Cut(p.Disturbance, ",")
 		if strings.Contains(rest, "next tick") {
 			name += ", next"
@@ -61,7 +61,7 @@ func TestCrashEverywhereReportsFailingCrashPoints(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(r.Wrong()) == 0 {
+			if len(r.Failures()) == 0 {
 				t.Error("the bug was not found")
 			}
 			golden.Text(t, strings.Join(failedAt(r), "\n"))
@@ -170,8 +170,8 @@ func TestRunWithoutTickExposesBugs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := singletontest.Enumerate(t, spec, billing(test.write), sentOnce, singletontest.Setup(billsTable))
-			if panics := strings.HasPrefix(name, "panics"); err != nil || (len(r.Wrong()) > 0) != panics {
-				t.Errorf("by default only a panic fails the test: got %v, %v", r.Wrong(), err)
+			if panics := strings.HasPrefix(name, "panics"); err != nil || (len(r.Failures()) > 0) != panics {
+				t.Errorf("by default only a panic fails the test: got %v, %v", r.Failures(), err)
 			}
 			r, err = singletontest.Enumerate(t, spec, billing(test.write), sentOnce, singletontest.Setup(billsTable), singletontest.CheckWithoutTick())
 			if err != nil {
@@ -181,8 +181,8 @@ func TestRunWithoutTickExposesBugs(t *testing.T) {
 			if (r.WithoutTick.Err == nil) != (test.want == "") || !strings.Contains(log, test.want) || !strings.Contains(log, "process-2, no tick: ") {
 				t.Errorf("expected %q, got %s", test.want, log)
 			}
-			if found := len(r.Wrong()) > 0; found != (test.want != "") {
-				t.Errorf("failed points: %v", r.Wrong())
+			if found := len(r.Failures()) > 0; found != (test.want != "") {
+				t.Errorf("failed points: %v", r.Failures())
 			}
 		})
 	}

@@ -53,7 +53,7 @@ func TestCrashEverywhereCrashesBetweenEffectAndCheckpoint(t *testing.T) {
 		return nil
 	}
 	report, err := singletontest.Enumerate(t, spec, program, withoutKeys, setup)
-	if err != nil || len(report.Wrong()) == 0 || len(repeated) != len(recipients) {
+	if err != nil || len(report.Failures()) == 0 || len(repeated) != len(recipients) {
 		t.Errorf("duplicates for %v, want one for each recipient: %v", repeated, err)
 	}
 

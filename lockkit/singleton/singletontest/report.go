@@ -29,8 +29,8 @@ type Point struct {
 	kind disturbance
 }
 
-// Wrong returns the failed points, including WithoutTick if it failed.
-func (r Report) Wrong() []Point {
+// Failures returns the failed points, including WithoutTick if it failed.
+func (r Report) Failures() []Point {
 	var failed []Point
 	if r.WithoutTick.Err != nil {
 		failed = append(failed, r.WithoutTick)

@@ -188,7 +188,7 @@ func TestTransportInjectsFaults(t *testing.T) {
 		t.Errorf("%v", r.Requests)
 	}
 	r, err := singletontest.Enumerate(t, spec, mailer(server(false)), check, singletontest.Setup(reset))
-	if err != nil || len(r.Wrong()) == 0 || r.Points[0].Err != nil {
+	if err != nil || len(r.Failures()) == 0 || r.Points[0].Err != nil {
 		t.Errorf("%v\n%s", err, r)
 	}
 }
