@@ -16,7 +16,7 @@ builds:
     goarch: [amd64, arm64]
     flags: [-trimpath]
     tags: [release]
-    ldflags: ["-s -w -X github.com/solotick/solotick/internal/version.release=v{{ .Version }}"]
+    ldflags: ["-s -w -X github.com/solotick/solotick/internal/base/version.release=v{{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
 
 archives:

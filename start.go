@@ -19,12 +19,12 @@ import (
 
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/firstrun"
-	"github.com/solotick/solotick/internal/deployed/adopt"
-	"github.com/solotick/solotick/internal/deployed/coldstart"
-	"github.com/solotick/solotick/internal/deployed/sdkcheck"
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/deployed/wiring"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/function/adopt"
+	"github.com/solotick/solotick/internal/function/coldstart"
+	"github.com/solotick/solotick/internal/function/sdkcheck"
+	"github.com/solotick/solotick/internal/function/trigger"
+	"github.com/solotick/solotick/internal/function/wiring"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -16,8 +16,8 @@ import (
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/firstrun"
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -12,11 +12,11 @@ import (
 
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/statuscode"
-	"github.com/solotick/solotick/internal/deployed/adopt"
-	"github.com/solotick/solotick/internal/deployed/middleware"
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/deployed/wiring"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/function/adopt"
+	"github.com/solotick/solotick/internal/function/middleware"
+	"github.com/solotick/solotick/internal/function/trigger"
+	"github.com/solotick/solotick/internal/function/wiring"
 	"github.com/solotick/solotick/lockkit"
 )
 

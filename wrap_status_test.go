@@ -10,7 +10,7 @@ import (
 	golambda "github.com/aws/aws-lambda-go/lambda"
 
 	"github.com/solotick/solotick"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/functions"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/repo/samples"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -21,8 +21,8 @@ import (
 	local "github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/seed"
+	"github.com/solotick/solotick/internal/runner/reconcile"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
 // recordInterval is the soak test's handler. It waits briefly and records the run's interval.

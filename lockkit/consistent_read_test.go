@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/locktest"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // The emulators always read consistently, so only the request can show a missing flag.

@@ -9,10 +9,10 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
-	"github.com/solotick/solotick/internal/deployed/sample/wrapped"
-	"github.com/solotick/solotick/internal/deployed/wiring"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/function/wiring"
+	"github.com/solotick/solotick/internal/monitor/observer"
+	"github.com/solotick/solotick/internal/monitor/sample/wrapped"
 )
 
 func main() {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 

@@ -5,7 +5,7 @@ package main
 import (
 	"os"
 
-	"github.com/solotick/solotick/internal/deployed/wrapper"
+	"github.com/solotick/solotick/internal/function/wrapper"
 )
 
 func main() { os.Exit(wrapper.Main(os.Args[1:])) }

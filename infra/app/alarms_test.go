@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 // The sample stack must page like any project, so its observer needs the same settings.

@@ -10,8 +10,8 @@ import (
 	"github.com/aws/constructs-go/constructs/v10"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/solotick/solotick/internal/check/permission"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/permission"
 )
 
 // topicMetadata is a CDK metadata key. Its value identifies the topic of a stack's or an observer's alerts.

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/contract/permission"
 )
 
 func TestCheckRoleMatchesCommandPolicy(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/aws/constructs-go/constructs/v10"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/solotick/solotick/internal/version"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/base/version"
+	"github.com/solotick/solotick/internal/contract/manifest"
 )
 
 // maxManifestPart is Parameter Store's limit of 8 KB, minus room for generated resource names.

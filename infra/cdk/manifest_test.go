@@ -9,7 +9,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/contract/manifest"
 )
 
 func TestManifestParameterPaths(t *testing.T) {

@@ -53,7 +53,7 @@ func TestObserverAlarmFiresWithoutChecks(t *testing.T) {
 		"FilterPattern":         "{ $.message = " + line + " || $.msg = " + line + " }",
 		"MetricTransformations": []any{map[string]any{"MetricName": cdk.MetricLooks, "MetricNamespace": "Solotick/stack", "MetricValue": "1"}},
 	})
-	source, err := os.ReadFile("../../internal/deployed/observer/check.go")
+	source, err := os.ReadFile("../../internal/monitor/observer/check.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,9 +19,9 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awss3assets"
 	"golang.org/x/mod/modfile"
 
-	"github.com/solotick/solotick/internal/bootstrap"
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/version"
+	"github.com/solotick/solotick/internal/base/bootstrap"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 )
 
 // checkExecutable rejects an executable that would deploy but fail to start.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // notSimulated has the reason for each field of a deployed job that the simulation omits.

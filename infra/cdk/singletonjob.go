@@ -17,9 +17,9 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/describe"
-	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/functions"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // The first attempt fails, and Lambda's retry completes the tick under a lease.

@@ -17,8 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/repo/readme"
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

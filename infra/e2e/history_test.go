@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/functions"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // The event travels from the run through the bus and the observer to the lock table.

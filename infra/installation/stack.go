@@ -13,8 +13,8 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
 )
 
 // ownLocks matches the keys of a function's locks. The simpler pattern ARN* would let a

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // latestRelease is the tag or commit from which CHANGELOG.md gives the upgrade steps.

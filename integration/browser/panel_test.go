@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 	localpage "github.com/solotick/solotick/internal/dev/playground/page"
 	"github.com/solotick/solotick/internal/ops/ui"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // checkOutOfDate stops the server of a narrow page whose panel is open. The panel, and then the list, must say

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
 )
 
 const bundledHandler = `import { current, Skip } from "solotick";

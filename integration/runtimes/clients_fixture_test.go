@@ -17,7 +17,7 @@ import (
 
 	"github.com/solotick/solotick/clients"
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/runapi"
+	"github.com/solotick/solotick/internal/function/runapi"
 	"github.com/solotick/solotick/internal/repo/sequence"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"

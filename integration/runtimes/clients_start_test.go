@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/repo/wrappertest"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/cli"
-	"github.com/solotick/solotick/internal/deployed/runapi"
+	"github.com/solotick/solotick/internal/function/runapi"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

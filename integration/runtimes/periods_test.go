@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/integration/periods"
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/repo/sequence"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 // useRecipe prepares a project, with the settings that the daily and monthly recipes require.

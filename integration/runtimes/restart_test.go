@@ -5,7 +5,7 @@ package runtimes
 import (
 	"testing"
 
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
 )
 
 // clearingPythonJob writes six rows to a file, which it clears at an empty cursor. The file "fault" selects

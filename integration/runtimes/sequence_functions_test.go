@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/repo/sequence"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 // orderFunction is mail-digest in Python, or orders-export in Node.js.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
 )
 
 const (

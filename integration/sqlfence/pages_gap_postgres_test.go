@@ -5,7 +5,7 @@ package sqlfence_test
 import (
 	"testing"
 
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 

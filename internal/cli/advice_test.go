@@ -8,8 +8,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/monitor/alert"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

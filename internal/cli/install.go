@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/base/version"
+	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/internal/ops/install"
 	"github.com/solotick/solotick/internal/toolkit/show"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // installSettings maps flags to template parameters.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/ops/status"
+	"github.com/solotick/solotick/internal/runner/reconcile"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
 const exportPages = 6

@@ -15,8 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"golang.org/x/term"
 
-	"github.com/solotick/solotick/internal/deployed/wrapper"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/function/wrapper"
 	"github.com/solotick/solotick/internal/ops/lockexec"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )

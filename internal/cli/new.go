@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/mod/modfile"
 
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/dev/starter"
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/textfile"
-	"github.com/solotick/solotick/internal/version"
 )
 
 const aboutNew = `solotick new creates a project in the directory NAME. The project contains one

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/dev/starter"
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // fakeTidy replaces `go mod tidy`, which needs the network, with a command that creates an empty

@@ -7,10 +7,10 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // migrateToEmptyTable moves the test stack's jobs to a new lock table. The previous table becomes

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/ops/change"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 func newRelease(t *target) *cobra.Command {

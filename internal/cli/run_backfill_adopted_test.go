@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // layer records the events that an adopted function's handler receives.

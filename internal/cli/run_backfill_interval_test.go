@@ -12,9 +12,9 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/runtest"
+	"github.com/solotick/solotick/internal/runner/reconcile"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
 func TestRerunRetriesSkippedItemOfTickThatCaughtUp(t *testing.T) {

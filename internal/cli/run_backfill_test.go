@@ -14,14 +14,14 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/slow"
+	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/internal/runner/reconcile"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
 const ledgerPages = 3

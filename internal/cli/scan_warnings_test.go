@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/version"
+	"github.com/solotick/solotick/internal/base/version"
 )
 
 func newVersion(c Console) *cobra.Command {

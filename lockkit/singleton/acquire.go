@@ -11,9 +11,9 @@ import (
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/lockhook"
 	"github.com/solotick/solotick/internal/base/lockitem"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // errTakeoverTimeout cancels an acquire that is still undecided after the holder's lease and the

@@ -17,11 +17,11 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/repo/cost"
 	"github.com/solotick/solotick/internal/repo/slow"
+	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

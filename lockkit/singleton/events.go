@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/internal/runner/wire"
 )
 
 // Publisher sends run events. The Bus type in package events/bus implements it.

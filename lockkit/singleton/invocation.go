@@ -14,9 +14,9 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/firstrun"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // A tick has five steps, which runner.run and invocation.runTick call in order:

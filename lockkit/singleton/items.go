@@ -12,8 +12,8 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // Loop tells [Items] how to list a job's items and how to handle one.

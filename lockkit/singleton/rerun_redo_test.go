@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 

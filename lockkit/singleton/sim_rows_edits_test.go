@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/repo/runtest"
+	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // rowsEdits records the ticks and rows that an operator deliberately skipped or repeated, so

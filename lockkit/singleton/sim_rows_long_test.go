@@ -9,11 +9,11 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/lockitem"
-	"github.com/solotick/solotick/internal/deployed/driver"
+	"github.com/solotick/solotick/internal/runner/driver"
+	"github.com/solotick/solotick/internal/runner/reconcile"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/internal/runner/wire"
 )
 
 // shortWait is the longest wait that a run spends in the function instead of ending.

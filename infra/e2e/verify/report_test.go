@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/contract/permission"
 )
 
 const (

@@ -22,9 +22,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/solotick/solotick/functions"
-	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/contract/permission"
 	"github.com/solotick/solotick/internal/ops/check"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // propagationTimeout limits the wait for a new role or parameter. AWS documents no upper bound.

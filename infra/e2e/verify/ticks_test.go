@@ -15,13 +15,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/invocation"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // tickTimeout covers Scheduler's delay of up to a minute, Lambda's retries while a new role

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 )
 
 func TestRead(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/loopback"
+	"github.com/solotick/solotick/internal/base/loopback"
 )
 
 // Server is an HTTP server on a loopback address.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/internal/dev/lambda"
-	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/internal/toolkit/textfile"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/internal/base/errtext"
-	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/logline"
+	"github.com/solotick/solotick/internal/function/runtimeapi"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

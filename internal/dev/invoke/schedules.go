@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 // EachSchedule calls the run callback once for each schedule of a function. Each entry of

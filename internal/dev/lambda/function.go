@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/bootstrap"
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/firstrun"
-	"github.com/solotick/solotick/internal/bootstrap"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

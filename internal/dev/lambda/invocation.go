@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/function/runtimeapi"
 )
 
 // Result is the outcome of an invocation.

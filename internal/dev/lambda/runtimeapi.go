@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/loopback"
-	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/base/loopback"
+	"github.com/solotick/solotick/internal/function/runtimeapi"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/errtext"
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/project"
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/lockkit/singleton/job"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/monitor/history"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // History entries expire in a long-running playground. Lock items do not.

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/contract/schedule"
 )
 
 func parsed(t *testing.T, expression string) schedule.Schedule {

@@ -14,13 +14,13 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/loopback"
+	"github.com/solotick/solotick/internal/base/loopback"
+	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/internal/dev/playground/page"
-	"github.com/solotick/solotick/internal/schedule"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -19,9 +19,9 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/state"
 	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // The attributes of the lock table.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/loopback"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/loopback"
 	"github.com/solotick/solotick/internal/toolkit/group"
 )
 

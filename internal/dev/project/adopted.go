@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/dev/project/schema"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // Adopted is one schedule of an existing function that runs under solotick's wrapper, or calls

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 const sampleEvent = `{"tick":"2025-01-01T02:00:00Z"}`

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 func TestAdoptedFunctionWithAfterNeedsNoTrigger(t *testing.T) {

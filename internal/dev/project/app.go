@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/toolkit/textfile"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // JobsOf returns the directory of the jobs module that the CDK app in dir deploys. It

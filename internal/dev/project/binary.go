@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/solotick/solotick/internal/deployed/sdkcheck"
+	"github.com/solotick/solotick/internal/function/sdkcheck"
 )
 
 // onlyWraps reports whether a binary calls solotick.Wrap, and has neither compiled settings nor declared

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // workspace is a repository whose functions A and B are in separate modules. Only A imports the module shared.

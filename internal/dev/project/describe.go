@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/toolkit/group"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 )
 
 // start is the source of a fake solotick package. Its Start function takes the job description

@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/dev/project/othertool"
 	"github.com/solotick/solotick/internal/dev/project/schema"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/internal/toolkit/textfile"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/repo/golden"
-	"github.com/solotick/solotick/internal/version"
 )
 
 func TestHintListsOnlyWantedFunction(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/repo/slow"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 // loadFirst returns a project's first function and all notes.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 

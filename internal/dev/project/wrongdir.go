@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/version"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 )
 
 // noJob returns an error that names the module with the jobs, or else explains how to define a job.

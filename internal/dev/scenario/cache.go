@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/loopback"
+	"github.com/solotick/solotick/internal/base/loopback"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/lockkit/fence"
 	"github.com/solotick/solotick/lockkit/singleton"

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // goodPuts returns a correct result for cache-refresh. T1 freezes while uploading v1, which

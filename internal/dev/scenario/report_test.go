@@ -8,8 +8,8 @@ import (
 	"github.com/solotick/solotick/functions/orders"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // goodReports returns a correct result for nightly-report. T1 is killed after counting two

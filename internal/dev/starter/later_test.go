@@ -12,9 +12,9 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
 
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/repo/readme"
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // scheduleFile is embedded in a package that the job's settings import.

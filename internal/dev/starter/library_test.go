@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/repo/readme"
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/version"
 )
 
 const deployGuide = "../../../docs/deploy.md"

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
 
-	"github.com/solotick/solotick/internal/version"
+	"github.com/solotick/solotick/internal/base/version"
 )
 
 // modules maps the published modules to their directories.

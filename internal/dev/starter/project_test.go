@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
 )
 
 // These are the files of `solotick new purge`, and its schedule.

@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/repo/readme"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 // followDailyRecipe builds the manual's daily report in a new project, and makes it miss three nights.

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
 
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/toolkit/textfile"
-	"github.com/solotick/solotick/internal/version"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/solotick/solotick/internal/base/version"
 	"github.com/solotick/solotick/internal/repo/golden"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // dirWith returns a temporary directory that contains files.

@@ -28,7 +28,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/internal/ops/check"
 	"github.com/solotick/solotick/internal/ops/install"
 	"github.com/solotick/solotick/internal/toolkit/show"

@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/sample"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/monitor/sample"
 	"github.com/solotick/solotick/internal/ops/check"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/repo/slow"
-	"github.com/solotick/solotick/internal/schedule"
 )
 
 var unsafeText = regexp.MustCompile(`arn:|\d{12}|@|://|\d+\.\d+\.\d+\.\d+`)

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/sample"
+	"github.com/solotick/solotick/internal/monitor/sample"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 var handlerError = regexp.MustCompile(`HandlerErrorCode: (\w+)`)

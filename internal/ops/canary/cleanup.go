@@ -14,10 +14,10 @@ import (
 	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
-	"github.com/solotick/solotick/internal/deployed/ownitems"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/discovery"
+	"github.com/solotick/solotick/internal/monitor/observer"
+	"github.com/solotick/solotick/internal/monitor/ownitems"
 	"github.com/solotick/solotick/lockkit"
 )
 

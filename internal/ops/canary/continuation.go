@@ -11,7 +11,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/sample"
+	"github.com/solotick/solotick/internal/monitor/sample"
 	"github.com/solotick/solotick/lockkit"
 )
 

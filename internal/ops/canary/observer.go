@@ -14,9 +14,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/sample"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/alert"
+	"github.com/solotick/solotick/internal/monitor/sample"
 	"github.com/solotick/solotick/lockkit"
 )
 

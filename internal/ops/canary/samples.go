@@ -6,9 +6,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/sample"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/function/trigger"
+	"github.com/solotick/solotick/internal/monitor/sample"
 )
 
 // The last parts of the canary's names. Package sample has more.

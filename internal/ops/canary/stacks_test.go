@@ -14,11 +14,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/base/attribute"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/internal/ops/check"
 	"github.com/solotick/solotick/internal/ops/install"
 	"github.com/solotick/solotick/internal/repo/accounttest"
-	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 

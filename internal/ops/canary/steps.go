@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/sample"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/sample"
 	"github.com/solotick/solotick/internal/ops/check"
 	"github.com/solotick/solotick/internal/ops/invocation"
 )

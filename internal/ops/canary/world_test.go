@@ -26,17 +26,17 @@ import (
 
 	"github.com/solotick/solotick/events/bus"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
-	"github.com/solotick/solotick/internal/deployed/sample"
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/deployed/wiring"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/function/trigger"
+	"github.com/solotick/solotick/internal/function/wiring"
+	"github.com/solotick/solotick/internal/monitor/discovery"
+	"github.com/solotick/solotick/internal/monitor/observer"
+	"github.com/solotick/solotick/internal/monitor/sample"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // private stands for the text of AWS and of functions, which a report must not quote.

@@ -9,11 +9,11 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // Stop asks the run that holds the lock to stop. The seen argument identifies that run.

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // StartFrom gives a job its start. The from argument is the lock of an old job in the source client's table, or

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/check/permission"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/discovery"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/contract/permission"
+	"github.com/solotick/solotick/internal/function/trigger"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/discovery"
 )
 
 // concurrentJobs is how many jobs are checked at a time. An account can have hundreds of jobs.

@@ -3,7 +3,7 @@ package check
 import (
 	"context"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // Health returns the check that fails for a job that does not work. The other checks only repeat a

@@ -16,7 +16,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/contract/permission"
 	"github.com/solotick/solotick/lockkit"
 )
 

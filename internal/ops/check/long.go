@@ -15,10 +15,10 @@ import (
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/describe"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func hasFinishWithin(j *InspectedJob) bool { return j.Spec.FinishWithin > 0 }

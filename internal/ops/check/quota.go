@@ -8,7 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 
-	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/monitor/discovery"
 	"github.com/solotick/solotick/internal/ops/invocation"
 )
 

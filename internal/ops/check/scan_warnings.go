@@ -5,7 +5,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/monitor/discovery"
 )
 
 // destinationProblems warns about an on-success destination. An invocation that does not complete

@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/internal/base/conditional"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/contract/permission"
 	"github.com/solotick/solotick/lockkit"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/contract/permission"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 

@@ -26,10 +26,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/solotick/solotick/internal/base/lambdalimit"
-	"github.com/solotick/solotick/internal/check/permission"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/contract/permission"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 )
 
 // Services holds the AWS operations that the checks use. The SDK clients implement them.

@@ -15,7 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/solotick/solotick/internal/base/awserr"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 // topicTimeout limits the requests about topics, because the caller's VPC may have no route to SNS.

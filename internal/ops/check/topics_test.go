@@ -14,8 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sns/types"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 const (

@@ -18,12 +18,12 @@ import (
 
 	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/function/runtimeapi"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/invocation"
 	"github.com/solotick/solotick/internal/ops/why"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 const (

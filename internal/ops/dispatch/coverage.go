@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/monitor/history"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // Coverage is the time that a backfill's handlers process: after Since, up to and including Tick.

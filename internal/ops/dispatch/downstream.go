@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/operator"
 )
 

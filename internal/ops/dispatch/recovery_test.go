@@ -5,11 +5,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 func TestRunDueDoesNotInvokeTickThatFailsSecondCheck(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/ops/invocation"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // The observer has already started the next run, so the lock no longer shows the failed run.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 func clockAt(hour int) time.Time { return time.Date(2030, 1, 1, hour, 0, 0, 0, time.UTC) }

@@ -11,10 +11,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestInvokeRetriesWithoutLogTailOnManagedInstances(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // ErrTestAlert means that the observer was invoked, but could not send a test alert.

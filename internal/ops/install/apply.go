@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 // snippets holds the lines that users add to a function. integration/adoption tests them.

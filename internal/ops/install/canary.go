@@ -8,8 +8,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 var observerKey = regexp.MustCompile(keyPrefix + `observer-[0-9a-f]+\.zip`)

@@ -18,10 +18,10 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/clients"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/base/version"
+	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/internal/toolkit/lambdazip"
-	"github.com/solotick/solotick/internal/version"
 )
 
 // `make install-templates` generates these CloudFormation templates from the CDK constructs.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 // SNS sends a confirmation email only when CloudFormation creates the subscription.

@@ -21,7 +21,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/solotick/solotick/internal/base/awserr"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 func TestProbeRetriesOnlyIfLambdaCannotAssumeTheRole(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 func TestNewInstallationRequiresRecipient(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/solotick/solotick/internal/base/awserr"
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 func TestStaleReadsDoNotChangeTheResult(t *testing.T) {

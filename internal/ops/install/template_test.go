@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 // evaluate resolves a template's references and its conditions on optional parameters. A reference

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

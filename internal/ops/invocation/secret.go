@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/runtimeapi"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/runtimeapi"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

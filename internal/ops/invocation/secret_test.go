@@ -3,8 +3,8 @@ package invocation
 import (
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/runtimeapi"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/runtimeapi"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 func TestOnlyErrorsOfUserCodeMayHaveSecret(t *testing.T) {

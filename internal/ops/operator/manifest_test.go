@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestOpenStackWithoutManifestNamesFix(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

@@ -3,11 +3,11 @@ package operator
 import (
 	"context"
 
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/alert"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // UnreportedOutage returns the ticks that the observer's next alert will name, if a plain function's trigger has been

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 

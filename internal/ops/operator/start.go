@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/records"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/records"
 	"github.com/solotick/solotick/internal/ops/connect"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // WithSteps returns an error that states a problem, and then each step. A command has its own line, so that it

@@ -7,11 +7,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -1,6 +1,6 @@
 package status
 
-import "github.com/solotick/solotick/internal/deployed/health"
+import "github.com/solotick/solotick/internal/monitor/health"
 
 // Assessment returns the job's health level and the report behind its status.
 func (j Status) Assessment() (health.Level, health.Report) { return j.level(), j.health }

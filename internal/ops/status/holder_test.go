@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 func TestWatchReportsChangesOfHolder(t *testing.T) {

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/dynamotest"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func TestStatusListsLargeThrottledAccount(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 func TestSummaryNamesWorkBeyondShownEntries(t *testing.T) {

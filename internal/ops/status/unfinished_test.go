@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/repo/unfinished"
-	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 

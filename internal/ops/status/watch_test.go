@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/repo/golden"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 func TestChangesAreInCausalOrder(t *testing.T) {

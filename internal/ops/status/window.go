@@ -3,8 +3,8 @@ package status
 import (
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 )
 
 // windowWarnings returns a warning for each enabled job of a stack whose flexible window is too long. It skips

@@ -10,9 +10,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // Locks lists and suggests the names of a table's locks. A table accepts any job name, so a typo would

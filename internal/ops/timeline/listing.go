@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/operator"
 )
 

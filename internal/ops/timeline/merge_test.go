@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 func TestMergeContinuationsStopsAtLimit(t *testing.T) {

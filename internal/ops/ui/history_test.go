@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/ops/ui"
 	"github.com/solotick/solotick/internal/repo/simulation"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func (p *site) wantHistory(entries int, note string) {

@@ -3,9 +3,9 @@ package ui
 import (
 	"context"
 
+	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/plainlock"
-	"github.com/solotick/solotick/internal/overdue"
 )
 
 // listLocks scans a table for its locks, unless the last scan is recent. A scan is expensive, so neither a new

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/catalog"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/diagnose"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/status"

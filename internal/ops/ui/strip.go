@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/ops/status"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/webui"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // ticksOf returns a job's recent ticks, newest first. For a job without ticks, it returns the recent runs.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/loopback"
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/deployed/loopback"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/webui"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

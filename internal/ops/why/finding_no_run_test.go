@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/ops/why"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // A job that failed before the observer saw it has the same facts as a new job, so the causes and the command stay.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // leftWork diagnoses a tick that completed as a gap, because its handler did not call its loop. It returns nil

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 func TestCompletionWithoutItsEvent(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/internal/ops/why"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 func TestTickDroppedByPauseHasNoCauseToFix(t *testing.T) {

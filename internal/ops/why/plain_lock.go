@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/solotick/solotick/internal/base/phase"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // This file explains a job that has no start, and the ticks from before its start.

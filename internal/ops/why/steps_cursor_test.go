@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 func TestMoveCursorNeedsFailureAtHandlerCursor(t *testing.T) {

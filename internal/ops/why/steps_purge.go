@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // purgeQueues returns one step for each dead-letter queue with messages, which purges the queue.

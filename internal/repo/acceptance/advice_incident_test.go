@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 )

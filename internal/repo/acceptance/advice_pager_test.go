@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/monitor/alert"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 

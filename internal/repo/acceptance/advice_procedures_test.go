@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 

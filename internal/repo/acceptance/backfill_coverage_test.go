@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/repo/runtest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 var announcedTime = regexp.MustCompile(`covers (the time from .*|all time up to .*, and all earlier work may repeat)`)

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 	"github.com/solotick/solotick/lockkit/singleton/period"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/ownitems"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/alert"
+	"github.com/solotick/solotick/internal/monitor/ownitems"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 

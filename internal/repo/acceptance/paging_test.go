@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/monitor/alert"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"

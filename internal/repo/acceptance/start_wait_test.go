@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
+	"github.com/solotick/solotick/internal/monitor/alert"
 	"github.com/solotick/solotick/internal/ops/status"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/internal/repo/slow"

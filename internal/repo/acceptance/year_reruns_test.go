@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // auditExpiry requires that the table has deleted the old history.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 const (

@@ -21,9 +21,9 @@ import (
 
 	"github.com/solotick/solotick/internal/base/memclient"
 	"github.com/solotick/solotick/internal/base/wait"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // Config returns a configuration whose clients call the account in memory.

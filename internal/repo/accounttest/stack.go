@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 const queueURL = "https://sqs.us-east-1.amazonaws.com/000000000000/"

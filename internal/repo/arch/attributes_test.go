@@ -22,10 +22,10 @@ func TestEveryLockAttributeIsReservedAndDocumented(t *testing.T) {
 		}
 		return string(data)
 	}
-	files, _ := filepath.Glob(root + "lockkit/singleton/internal/wire/*.go")
+	files, _ := filepath.Glob(root + "internal/runner/wire/*.go")
 	page, found := read(root+"docs/architecture.md"), 0
 	lockFormat := read(root + "lockkit/format_test.go")
-	jobFormat := read(root + "lockkit/singleton/internal/wire/format_test.go")
+	jobFormat := read(root + "internal/runner/wire/format_test.go")
 	for _, file := range append(files, root+"internal/base/lockitem/lockitem.go") {
 		for _, match := range regexp.MustCompile(`\b[Aa]ttr[A-Z]\w* += "(\w+)"`).FindAllStringSubmatch(read(file), -1) {
 			name := match[1]

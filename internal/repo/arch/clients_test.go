@@ -14,8 +14,8 @@ const sdk = "github.com/aws/aws-sdk-go-v2/"
 // withoutPlainBodies lists the functions that configure the SDK and need no PlainBodies, with the reason.
 var withoutPlainBodies = map[string]string{
 	"functions/shop.run":                      "samples cannot import internal packages",
-	"internal/deployed/wiring.client":         "its own client sends no requests",
-	"internal/deployed/wiring.fallbackConfig": "awsConfig adds the option",
+	"internal/function/wiring.client":         "its own client sends no requests",
+	"internal/function/wiring.fallbackConfig": "awsConfig adds the option",
 	"lockkit/dynamotest.Client":               "the client does not use net/http",
 }
 

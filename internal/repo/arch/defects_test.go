@@ -9,7 +9,7 @@ import (
 )
 
 // Only reports can have a known defect. A fault of the lock, the runner or the fence must be fixed.
-var mayHaveDefects = []string{"internal/deployed/observer", "internal/repo/acceptance", "internal/repo/advice"}
+var mayHaveDefects = []string{"internal/monitor/observer", "internal/repo/acceptance", "internal/repo/advice"}
 
 var knownDefect = regexp.MustCompile(`(?m)(?:^// limits\.md: (.+)\n)?^func (TestKnownDefect\w*)`)
 

@@ -18,12 +18,12 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/deployed/alert"
-	"github.com/solotick/solotick/internal/deployed/installation"
-	"github.com/solotick/solotick/internal/deployed/observer"
-	"github.com/solotick/solotick/internal/deployed/ownitems"
-	"github.com/solotick/solotick/internal/deployed/wiring"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/function/wiring"
+	"github.com/solotick/solotick/internal/monitor/alert"
+	"github.com/solotick/solotick/internal/monitor/observer"
+	"github.com/solotick/solotick/internal/monitor/ownitems"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"

@@ -11,14 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/internal/dev/lambda"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	controls "github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/dynamotest"
-	controls "github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 const (

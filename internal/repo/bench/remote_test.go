@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 

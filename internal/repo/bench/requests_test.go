@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	operators "github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
-	operators "github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/contract/manifest"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // document is a value with every field set, in both its JSON and Go forms.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/cli"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 

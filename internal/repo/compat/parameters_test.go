@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/contract/manifest"
 )
 
 // parameters holds a stack's Parameter Store entries and the manifest decoded from them.

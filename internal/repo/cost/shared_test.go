@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/records"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/monitor/history"
+	"github.com/solotick/solotick/internal/monitor/records"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -5,8 +5,8 @@ type target struct{ dir, test string }
 
 const (
 	singletonDir = "lockkit/singleton"
-	reconcileDir = "lockkit/singleton/reconcile"
-	observerDir  = "internal/deployed/observer"
+	reconcileDir = "internal/runner/reconcile"
+	observerDir  = "internal/monitor/observer"
 	runtimesDir  = "integration/runtimes"
 )
 
@@ -21,9 +21,9 @@ func targetedMutants() map[target]mutant {
 		{"lockkit", "TestLockReadsAreConsistent/lockkit"}: one("the lock reads without ConsistentRead",
 			"request.go", "ConsistentRead: aws.Bool(true)", "ConsistentRead: aws.Bool(false)"),
 		{"lockkit", "TestLockReadsAreConsistent/wire"}: one("the runner reads without ConsistentRead",
-			"singleton/internal/wire/request.go", "ConsistentRead: aws.Bool(true)", "ConsistentRead: aws.Bool(false)"),
+			"../internal/runner/wire/request.go", "ConsistentRead: aws.Bool(true)", "ConsistentRead: aws.Bool(false)"),
 		{reconcileDir, "TestConcurrentEventsCauseOneInvocation"}: one("Swap overwrites a changed attribute",
-			"singleton/internal/wire/swap.go", `" AND " + unchanged(attr)`, `" AND (" + unchanged(attr) + " OR attribute_exists(#" + attr + "))"`),
+			"../internal/runner/wire/swap.go", `" AND " + unchanged(attr)`, `" AND (" + unchanged(attr) + " OR attribute_exists(#" + attr + "))"`),
 		{reconcileDir, "TestStopReachesRunThatIsAboutToAcquire"}: one("an acquire accepts a stopped tick",
 			"singleton/internal/plan/claim.go", `"attribute_not_exists(#chain.#stopped)"`, `"attribute_not_exists(#chain.#stopped) OR attribute_exists(#chain)"`),
 		{singletonDir, "TestDuplicateDeliveryDoesNotCloseTickThatJustOpened"}: one("requireClosable accepts any open tick",
@@ -35,21 +35,21 @@ func targetedMutants() map[target]mutant {
 		{singletonDir, "TestItemsCountsOnlyConsecutiveSkips"}: one("Items keeps the skip count after a success",
 			"singleton/itemlist.go", "at.Skips = 0\n\t\tat.BeforeSkips = \"\"", "at.Skips--"),
 		{observerDir, "TestNightlyJobCatchesUpNextNight"}: one("a newer tick starts no period",
-			"singleton/internal/wire/chain.go", "c.Began.IsZero() || !c.Granted.Equal(p.Pending)", "c.Began.IsZero()"),
+			"../internal/runner/wire/chain.go", "c.Began.IsZero() || !c.Granted.Equal(p.Pending)", "c.Began.IsZero()"),
 		{observerDir, "TestObserverLeavesLiveHolderAlone"}: one("the observer ignores live holders",
-			"singleton/internal/wire/retry.go", `Held: lock.Owner != ""`, "Held: false"),
+			"../internal/runner/wire/retry.go", `Held: lock.Owner != ""`, "Held: false"),
 		{observerDir, "TestNewerTicksDoNotPostponeOverdue"}: one("the overdue alert ignores the first attempt",
-			"../internal/deployed/health/assess.go", "pastDeadline := !deadline.IsZero()", "pastDeadline := false"),
+			"../internal/monitor/health/assess.go", "pastDeadline := !deadline.IsZero()", "pastDeadline := false"),
 		{observerDir, "TestAfterUsesTimeZoneOfSchedule"}: one("After ignores the time zone",
-			"singleton/reconcile/upstream.go", "schedule.Parse(j.Schedule, j.TimeZone)", `schedule.Parse(j.Schedule, "")`),
+			"../internal/runner/reconcile/upstream.go", "schedule.Parse(j.Schedule, j.TimeZone)", `schedule.Parse(j.Schedule, "")`),
 		{observerDir, "TestAfterAlertsIfUpstreamIsPausedDuringItsTick"}: one("a paused upstream job counts as on time",
-			"../internal/deployed/health/assess_upstream.go", "r.Overdue.IsZero() && !r.Paused && ", "r.Overdue.IsZero() && "),
-		{"internal/deployed/discovery", "TestFindReadsFlexibleWindowInMinutes"}: one("discovery reads the flexible window as seconds",
-			"../internal/deployed/discovery/schedule.go", "MaximumWindowInMinutes)) * time.Minute", "MaximumWindowInMinutes)) * time.Second"),
+			"../internal/monitor/health/assess_upstream.go", "r.Overdue.IsZero() && !r.Paused && ", "r.Overdue.IsZero() && "),
+		{"internal/monitor/discovery", "TestFindReadsFlexibleWindowInMinutes"}: one("discovery reads the flexible window as seconds",
+			"../internal/monitor/discovery/schedule.go", "MaximumWindowInMinutes)) * time.Minute", "MaximumWindowInMinutes)) * time.Second"),
 		{observerDir, "TestUnrecordedCompletionWithLateEventIsNotMissed"}: one("the ledger forgets a completion that the lock lacks",
-			"../internal/deployed/health/ledger_event.go", "e.completes = completes(d)", "e.completes = completes(d) && d.Marked"),
+			"../internal/monitor/health/ledger_event.go", "e.completes = completes(d)", "e.completes = completes(d) && d.Marked"),
 		{observerDir, "TestFailureAfterCursorEditAlertsAgain"}: one("a cursor edit does not renew the alert",
-			"../internal/deployed/alert/again.go", "resumed, edited := o.Interventions()", "resumed, _ := o.Interventions()\n\tedited := resumed"),
+			"../internal/monitor/alert/again.go", "resumed, edited := o.Interventions()", "resumed, _ := o.Interventions()\n\tedited := resumed"),
 		{"internal/base/itemloop", "TestNewestDropsOldestKeys"}: one("a full key set keeps its oldest keys",
 			"../internal/base/itemloop/keys.go", "s[max(s.Len()-n, 0)*hashSize:]", "s[:min(s.Len(), n)*hashSize]"),
 		{observerDir, "TestDueTickIsNotRunWithinFlexibleWindow"}: one("run --due ignores the flexible window",

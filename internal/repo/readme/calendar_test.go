@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/period"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/wait"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/overdue"
 )
 
 const (

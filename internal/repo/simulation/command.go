@@ -13,11 +13,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/mattn/go-shellwords"
 
-	"github.com/solotick/solotick/internal/deployed/catalog"
-	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/base/shell"
+	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/ops/connect"
 	"github.com/solotick/solotick/internal/ops/operator"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 // Operator is the name of the user who runs the commands.

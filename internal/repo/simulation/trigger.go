@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/internal/repo/accounttest"
-	"github.com/solotick/solotick/internal/schedule"
 )
 
 // timer is a rule or schedule of the account.

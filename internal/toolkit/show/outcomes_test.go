@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/outcomes"
+	"github.com/solotick/solotick/internal/base/outcomes"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

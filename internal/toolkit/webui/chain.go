@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/phase"
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // Chain is the progress of an unfinished tick of a job with FinishWithin.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/health"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // WithDue adds a tick for each recent due time that has none in ticks, and returns the newest ticks up to limit.

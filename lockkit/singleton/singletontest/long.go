@@ -8,12 +8,12 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/lambdalimit"
-	"github.com/solotick/solotick/internal/deployed/driver"
-	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/internal/runner/driver"
+	"github.com/solotick/solotick/internal/runner/reconcile"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
-	"github.com/solotick/solotick/lockkit/singleton/reconcile"
 )
 
 // Final sets the final handler of a job with Partitions; see singleton.WithFinal.

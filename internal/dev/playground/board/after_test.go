@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/dev/project"
-	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -3,7 +3,7 @@ package board
 import (
 	"testing"
 
-	"github.com/solotick/solotick/internal/outcomes"
+	"github.com/solotick/solotick/internal/base/outcomes"
 )
 
 func TestEveryOutcomeHasBadge(t *testing.T) {

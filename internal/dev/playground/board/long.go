@@ -1,8 +1,8 @@
 package board
 
 import (
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
-	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // SetPartitionLock records the observed state of a partition's lock.

@@ -20,8 +20,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/dev/lambda"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // Functions backs Invoke and the dead-letter queues. [lambda.Service] implements it.

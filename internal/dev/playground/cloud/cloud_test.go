@@ -28,8 +28,8 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/bus"
 	"github.com/solotick/solotick/internal/base/httpclient"
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/dev/lambda"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 // newAccount returns an account with a function that always fails, and an SDK configuration for

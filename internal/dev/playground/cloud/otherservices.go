@@ -24,7 +24,7 @@ import (
 	"github.com/aws/smithy-go/encoding/cbor"
 
 	"github.com/solotick/solotick/internal/base/awserr"
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/contract/manifest"
 )
 
 // Profile is a real AWS account chosen by the user. Requests for services that are not

@@ -16,7 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/solotick/solotick/lockkit/singleton/manifest"
+	"github.com/solotick/solotick/internal/contract/manifest"
 )
 
 // A request is forwarded only if a function sent it and its target is not emulated. It is

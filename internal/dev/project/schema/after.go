@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

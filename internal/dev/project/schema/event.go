@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/deployed/trigger"
-	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/contract/describe"
+	"github.com/solotick/solotick/internal/function/trigger"
 )
 
 // harmless matches values that cannot name a resource: the empty string, numbers, booleans,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/lockitem"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/internal/runner/wire"
 )
 
 // Admit decides whether an invocation of a job with FinishWithin may contend for a lock. It

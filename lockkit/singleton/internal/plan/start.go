@@ -6,8 +6,8 @@ import (
 	"github.com/solotick/solotick/internal/base/firstrun"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/lockitem"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // This file decides whether a run knows where its interval starts, and records the runs that wait for a start.

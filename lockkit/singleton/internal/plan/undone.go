@@ -10,8 +10,8 @@ import (
 
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/lockitem"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // This file says how a tick records work that its handler has left, and how a rerun finishes that work.

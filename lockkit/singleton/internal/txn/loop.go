@@ -7,9 +7,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
-	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // This file has the rules for a handler's loop. A tick has one cursor, so it can have only one loop.

@@ -1,0 +1,177 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/runner/control"
+)
+
+// Summary says that the job is waiting, in whole sentences.
+func (s Start) Summary() string {
+	return s.Job.Name() + " is waiting for its start. No work is lost " + whileWaiting(s.Job) + "."
+}
+
+// Steps returns the commands that give the job a start. Each case begins with a step that has a text, and a step
+// without a text continues that case.
+func (s Start) Steps() []Step {
+	switch {
+	case s.Lock.Moved != nil:
+		return s.stepsAfterMove()
+	case !s.LastCompleted.IsZero():
+		text := fmt.Sprintf("Its lock item was deleted, and its history ends with the completed tick %s. Unless its log shows a later one, continue from there:", formatTime(s.LastCompleted))
+		return introduce(text, s.timeCommands(s.LastCompleted))
+	case s.Predecessor != nil:
+		return s.StepsFrom(*s.Predecessor)
+	}
+	return slices.Concat(s.newJobSteps(), s.unknownPredecessorSteps())
+}
+
+// StepsAt returns the commands that start the job at a time, or at the nearest time that [Start.Check] accepts.
+func (s Start) StepsAt(at time.Time) []Step {
+	at = s.accepted(at)
+	return introduce("To process the time after "+formatTime(at)+":", s.timeCommands(at))
+}
+
+// StepsFrom returns the commands that give the job the progress of an old lock.
+func (s Start) StepsFrom(old control.State) []Step {
+	text := fmt.Sprintf("The job with the lock %s has completed tick %s.", old.Job, formatTime(old.Tick))
+	if old.Tick.Equal(old.Stated) {
+		text = fmt.Sprintf("The job with the lock %s has the start %s.", old.Job, formatTime(old.Tick))
+	}
+	if pause := old.Paused; old.PauseInEffect && pause != nil && !s.Lock.PauseInEffect {
+		text += fmt.Sprintf(" It is paused by %s (%s). To keep that pause, pause this job first.", pause.By, pause.Why)
+	}
+	if len(old.Partitions) > 0 {
+		text += " Its unfinished partitions cannot move, so restore that job until they finish, or let the first command skip their tick and leave a gap."
+	}
+	if old.Held() && Holder(old, s.Now) != phase.Dead {
+		text += " Wait until its run has ended."
+	}
+
+	for _, down := range s.Downstream {
+		if !down.Lock.HasStart() && down.Predecessor == nil && down.ownProgress().IsZero() {
+			text += " If " + down.Job.Name() + " is not new, replace its time below with its old job's lock."
+		}
+	}
+
+	return introduce(text+" If "+s.Job.Name()+" replaces that job, continue from there:", s.copyCommands(old))
+}
+
+// stepsAfterMove returns the two cases of a lock whose progress was copied: the move is being undone, or was a mistake.
+func (s Start) stepsAfterMove() []Step {
+	moved := s.Lock.Moved
+	undo := []Step{s.command("rename", moved.To)}
+	text := "Its progress was copied to " + moved.To + ". If this job takes that work back, pause that job and continue from there:"
+	if moved.Stack != "" {
+		undo[0].Args = append(undo[0].Args, "--from-stack", moved.Stack)
+	}
+	if old := s.Predecessor; old != nil {
+		undo = s.copyCommands(*old)
+		text = fmt.Sprintf("Its progress was copied to the job with the lock %s, which has reached tick %s. If this job takes that work back, pause or remove that job, and continue from there:",
+			old.Job, formatTime(old.Tick))
+	}
+
+	const mistake = "Only if that copy was a mistake, because the other job does different work, restore this job's own progress instead:"
+	return slices.Concat(introduce(text, undo), introduce(mistake, []Step{s.command("restore", exactTime(s.Lock.Tick))}))
+}
+
+// newJobSteps returns the case of a job that has never done its work.
+func (s Start) newJobSteps() []Step {
+	at := s.Time()
+	commands := s.timeCommands(at)
+	text := "If the job is new, process the time after its first tick, or give an earlier time to include old data:"
+	switch {
+	case at.IsZero():
+		commands = []Step{s.command("new", "TIME")}
+		text = s.downstreamFirst() + "If the job is new, give the time of the oldest data to process:"
+	case at.Equal(s.Calendar()):
+		text = "If the job is new, start it with its calendar's first period:"
+	}
+
+	if twin, found := s.Job.Twin(); found {
+		text = fmt.Sprintf("The function also has the trigger %s. If both triggers do the same work, pause this job and delete %s. With a start, each would repeat the other's work. %s",
+			twin.Trigger.Name(), s.Job.Trigger.Name(), text)
+	}
+	return introduce(text, commands)
+}
+
+// unknownPredecessorSteps returns the cases of a job whose work was done under another lock.
+func (s Start) unknownPredecessorSteps() []Step {
+	const elsewhere = "If it ran elsewhere, as in a redeployed stack, give its last completed tick. " +
+		"Find that tick with status in the old stack, or in the old function's log, in the last \"run ended\" record with the outcome completed:"
+
+	oldJob := "OLD_JOB"
+	if twin, found := s.Job.Twin(); found {
+		oldJob = twin.Spec.Name
+	}
+	return slices.Concat(
+		introduce(s.downstreamFirst()+elsewhere, []Step{s.command("redeploy", "LAST_TICK")}),
+		introduce("If it replaces a job that still has its lock, as after a rename, copy that job's progress. First pause that job if it is still deployed. For a job in another stack, add --from-stack:", []Step{s.command("rename", oldJob)}),
+	)
+}
+
+// downstreamFirst returns a sentence and a space for a command with a placeholder, or "" if no downstream job needs a start.
+func (s Start) downstreamFirst() string {
+	if names := s.unstartedDownstream(); names != "" {
+		return "In the following cases, first do the same for " + names + ". "
+	}
+	return ""
+}
+
+// timeCommands returns the commands that start the job at an accepted time.
+func (s Start) timeCommands(at time.Time) []Step {
+	reason := "new"
+	if at.Equal(s.ownProgress()) {
+		reason = "restore"
+	}
+	return append(s.downstreamCommands(at), s.command(reason, exactTime(at)))
+}
+
+// copyCommands returns the commands that free an old lock, and copy its progress.
+func (s Start) copyCommands(old control.State) (steps []Step) {
+	addForOldJob := func(verb string, flags ...string) {
+		steps = append(steps, Step{Args: append([]string{verb, old.Job, "--table", old.Table, "--reason", "rename"}, flags...)})
+	}
+	if Holder(old, s.Now) == phase.Dead {
+		addForOldJob("release")
+	}
+	if len(old.Partitions) > 0 {
+		addForOldJob("progress", "--skip")
+	}
+
+	return slices.Concat(steps, s.downstreamCommands(old.Tick), []Step{s.command("rename", old.Job)})
+}
+
+// downstreamCommands returns the commands that give each downstream job a start, before this job starts at a time.
+func (s Start) downstreamCommands(at time.Time) (steps []Step) {
+	for _, down := range s.Downstream {
+		switch {
+		case down.Lock.HasStart():
+		case down.Predecessor != nil:
+			steps = append(steps, down.copyCommands(*down.Predecessor)...)
+		default:
+			steps = append(steps, down.timeCommands(down.progressAfterSteps(at))...)
+		}
+	}
+	return steps
+}
+
+func (s Start) command(reason, from string) Step {
+	return Step{Args: []string{"progress", s.Job.Name(), "--start-from", from, "--reason", reason}}
+}
+
+// introduce gives the first command a text. It drops a repeated command, because two paths can lead to one downstream job.
+func introduce(text string, commands []Step) (steps []Step) {
+	for _, command := range commands {
+		sameCommand := func(earlier Step) bool { return slices.Equal(earlier.Args[:2], command.Args[:2]) }
+		if !slices.ContainsFunc(steps, sameCommand) {
+			steps = append(steps, command)
+		}
+	}
+
+	steps[0].Text = text
+	return steps
+}

@@ -1,0 +1,41 @@
+package health_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/runner/control"
+)
+
+func TestResumesLooksAtTheNextAttempt(t *testing.T) {
+	now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
+	soon, late := now.Add(time.Minute), now.Add(time.Hour)
+	for name, c := range map[string]struct {
+		chain control.Chain
+		want  bool
+	}{
+		"delay ends within the period":     {control.Chain{Deadline: late, NextAttempt: soon, PeriodAttempts: 2}, true},
+		"delay outlasts the period":        {control.Chain{Deadline: soon, NextAttempt: late, PeriodAttempts: 2}, false},
+		"expired period has a retry left":  {control.Chain{Deadline: now, PeriodAttempts: 1}, true},
+		"expired period has used its turn": {control.Chain{Deadline: now, PeriodAttempts: 2}, false},
+		"stopped":                          {control.Chain{Deadline: late, StoppedBy: "ana"}, false},
+	} {
+		if got := health.Resumes(control.State{Chain: &c.chain}, now); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+// An earlier release does not extend the period for a wait.
+func TestCauseNamesWaitThatOutlastsThePeriod(t *testing.T) {
+	now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
+	end := now.Add(48 * time.Hour)
+	s := control.State{WaitUntil: end, Chain: &control.Chain{Tick: now.Add(-time.Hour), Deadline: now, NextAttempt: end, Invocations: 2, PeriodAttempts: 2}}
+	cause := health.Assess(health.Input{Job: catalog.FromTable("mail"), Lock: s, Now: now}).Cause
+	if !strings.Contains(cause, end.Format(time.RFC3339)) || strings.Contains(cause, "observer") {
+		t.Errorf("cause %q, want the end of the wait and no continuation", cause)
+	}
+}

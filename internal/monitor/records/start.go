@@ -1,0 +1,117 @@
+package records
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
+	"github.com/solotick/solotick/internal/runner/control"
+)
+
+// StartReader reads a [health.Start], for the observer and the commands.
+type StartReader struct {
+	Look       func(ctx context.Context, lock string) (control.State, error)
+	History    *history.Store // nil if the table has no sort key
+	Downstream func(catalog.Job) []catalog.Job
+	// Replaces has values of [history.Watched.Replaces] that are too new for a read, by lock.
+	Replaces map[string]string
+	Now      time.Time
+}
+
+// Read returns the start of a report's job. It fails if any read does, because a start that is advised from partial
+// evidence can drop or repeat work.
+func (r StartReader) Read(ctx context.Context, report health.Report) (health.Start, error) {
+	return r.read(ctx, report, nil)
+}
+
+// read is like [StartReader.Read]. The path has the upstream locks, because an installation can contain a cycle.
+func (r StartReader) read(ctx context.Context, report health.Report, path []string) (health.Start, error) {
+	name := report.Lock.Job
+	var entries []history.Entry
+	for _, q := range report.StartQueries() {
+		if r.History == nil {
+			break
+		}
+		found, err := r.History.List(ctx, name, q)
+		if err != nil {
+			return health.Start{}, err
+		}
+		entries = append(entries, found...)
+	}
+
+	start := report.OwnStart(entries)
+	if start.Lock.HasStart() {
+		return start, nil
+	}
+
+	var err error
+	start.Predecessor, err = r.predecessor(ctx, start.Lock)
+	if err != nil {
+		return health.Start{}, err
+	}
+
+	path = append(slices.Clip(path), name)
+	for _, j := range r.Downstream(start.Job) {
+		if slices.Contains(path, j.Spec.Name) {
+			continue
+		}
+		lock, err := r.Look(ctx, j.Spec.Name)
+		if err != nil {
+			return health.Start{}, fmt.Errorf("read the downstream job %s: %w", j.Name(), err)
+		}
+		down, err := r.read(ctx, health.Assess(health.Input{Job: j, Lock: lock, Now: r.Now}), path)
+		if err != nil {
+			return health.Start{}, err
+		}
+		start.Downstream = append(start.Downstream, down)
+	}
+	return start, nil
+}
+
+// predecessor returns the lock that now has the progress of a moved lock, or else the lock that the observer has seen
+// the job replace. It returns nil if that lock has no progress to copy.
+func (r StartReader) predecessor(ctx context.Context, lock control.State) (found *control.State, _ error) {
+	name, err := r.replacedLock(ctx, lock)
+	if err != nil {
+		return nil, err
+	}
+
+	visited := []string{"", lock.Job}
+	for !slices.Contains(visited, name) {
+		visited = append(visited, name)
+		old, err := r.Look(ctx, name)
+		if err != nil {
+			return nil, fmt.Errorf("read the lock %s, which the job may replace: %w", name, err)
+		}
+
+		switch moved := old.Moved; {
+		case old.Tick.IsZero():
+		case moved == nil:
+			found = &old
+		case moved.Stack != "": // the progress has left this table
+		case moved.To == lock.Job && !old.Tick.Before(lock.Tick): // the copy to this job was interrupted
+			found = &old
+		case lock.Moved != nil: // the progress has moved again
+			name = moved.To
+		}
+	}
+	return found, nil
+}
+
+func (r StartReader) replacedLock(ctx context.Context, lock control.State) (string, error) {
+	if lock.Moved != nil && lock.Moved.Stack != "" { // the other lock is not in this table
+		return "", nil
+	}
+	if lock.Moved != nil {
+		return lock.Moved.To, nil
+	}
+	if old := r.Replaces[lock.Job]; old != "" || r.History == nil {
+		return old, nil
+	}
+	watched, err := r.History.Watched(ctx, lock.Job)
+	return watched.Replaces, err
+}

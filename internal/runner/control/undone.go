@@ -1,0 +1,58 @@
+package control
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/runner/wire"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// Undone describes a tick that completed as a gap: a run inherited a loop, and its handler returned
+// success without calling that loop, or an operator skipped the tick after its loop had finished. A forced
+// rerun that calls the loop or commits removes the entry.
+type Undone struct {
+	Since time.Time `json:"since,omitzero"`
+	Tick  time.Time `json:"tick"`
+	At    time.Time `json:"at,omitzero"` // when the tick completed
+
+	Cursor    string `json:"cursor,omitempty"`    // the loop's position
+	Final     bool   `json:"final,omitempty"`     // the loop belongs to the final handler
+	Partition *int   `json:"partition,omitempty"` // the lowest partition that left its loop
+	// Resumes reports whether a forced rerun of Tick starts at Cursor. Otherwise it repeats pages.
+	Resumes bool `json:"resumes"`
+	// Skipped is true if [Controls.Skip] stored the entry. Without a Cursor, it is an earlier gap that a
+	// later skip has displaced from State.Gap.
+	Skipped bool `json:"skipped,omitempty"`
+
+	// Ticks is usually 1. The lock item has room for four entries, and merges the oldest ones. A merged
+	// entry has no Cursor, and its interval includes the completed ticks between those that it counts.
+	Ticks int `json:"ticks"`
+}
+
+// IgnoredError is an error that did not keep its tick from completing.
+type IgnoredError struct {
+	Tick time.Time `json:"tick"`
+	At   time.Time `json:"at,omitzero"`
+	Err  string    `json:"error"` // truncated to 120 bytes
+	// AfterCommit is true if the handler failed after its Commit, and false if it restarted its loop, or
+	// returned success after its loop had failed.
+	AfterCommit bool `json:"after_commit,omitempty"`
+}
+
+// readUndone decodes what completed ticks have left. It needs s.Tick and s.Gap.
+func readUndone(s *State, item lockkit.Item) {
+	s.undone = wire.ReadUndone(item)
+	for _, u := range s.undone {
+		entry := Undone{Since: u.Since, Tick: u.Tick, At: u.At, Cursor: u.Cursor, Final: u.Final, Resumes: u.Resumes, Skipped: u.Skipped, Ticks: u.Ticks}
+		if u.Partitioned {
+			entry.Partition = new(u.Partition)
+		}
+		s.Undone = append(s.Undone, entry)
+	}
+	if n := len(s.undone); n > 0 && (s.Gap == nil || s.Gap.From.IsZero()) {
+		s.Gap = new(Gap(s.undone[n-1].Gap()))
+	}
+	if i := wire.ReadIgnored(item); i.Exists() && !i.Tick.After(s.Tick) { // a final handler may still be running
+		s.Ignored = new(IgnoredError(i))
+	}
+}
