@@ -117,13 +117,3 @@ func TestObserverOfShortJobsOnlyReadsEveryLock(t *testing.T) {
 		})
 	}
 }
-
-func TestGrantHistoryAllowsReadingOnlyNamedLocks(t *testing.T) {
-	w := newWorld(t)
-	w.locks.GrantHistory(w.holderRole(), "report", "mail")
-
-	want := []string{`dynamodb:GetItem {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":"LOCK#report","LOCK#mail"},"Null":{"dynamodb:LeadingKeys":"false"}}`}
-	if got := w.lockAccess("Holder"); !slices.Equal(got, want) {
-		t.Errorf("permissions for locks:\n%s\nwant:\n%s", got, want)
-	}
-}

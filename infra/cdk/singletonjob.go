@@ -195,7 +195,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		j.addContinuations(&p)
 	}
 
-	due := Schedule{
+	due := scheduleProps{
 		Description: "ticks of the singleton job " + p.Spec.Name,
 		Expression:  p.Spec.Schedule, TimeZone: p.Spec.TimeZone, FlexibleWindow: p.FlexibleWindow,
 		Input: events.ScheduleInput, MaxAge: p.Spec.MaxAge, Disabled: p.Disabled,

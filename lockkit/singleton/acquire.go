@@ -197,7 +197,7 @@ const maxLease = 100 * 365 * 24 * time.Hour
 // every tick without causing an error.
 func (c *contender) blocked(err error) error {
 	need := c.lease + c.locks.TakeoverDelay() + c.spec.ContendMargin + c.spec.Reserve
-	return fmt.Errorf("the holder did not renew for %s, and a takeover must wait for its whole lease of %s: raise the function's timeout to more than %s or, if the holder is certainly dead, free lock %q in table %q with `solotick release` or package control: %w",
+	return fmt.Errorf("the holder did not renew for %s, and a takeover must wait for its whole lease of %s: raise the function's timeout to more than %s or, if the holder is certainly dead, free lock %q in table %q with `solotick release`: %w",
 		time.Since(c.seen).Round(time.Millisecond), c.lease, (need + time.Second - 1).Truncate(time.Second), c.claim.Lock(), c.locks.Table(), err)
 }
 

@@ -83,8 +83,8 @@ func Handler(locks *lockkit.LockTable, spec job.Spec, work Work, opts ...Option)
 //
 // An uncontended run costs one write to acquire, one to release, and one for each third of the
 // lease that it runs. A completed tick or a paused job costs one rejected write. FinishWithin
-// adds one read, and one write to record the tick. Do never continues a tick by itself; see
-// package reconcile.
+// adds one read, and one write to record the tick. Do never continues a tick by itself: call it
+// again with the same tick.
 //
 // Do returns an [OutcomeError] if [Outcome.IsError] is true. It returns a different error if the
 // run cannot start: the spec or tick is invalid, ctx is canceled, or the deadline is too

@@ -42,7 +42,7 @@ func TestEveryOutcomeIsListedAndExported(t *testing.T) {
 	}
 
 	// Package singleton repeats the values, so that its reference shows them.
-	declared := strings.Join(strings.Fields(read(t, "../../lockkit/singleton/result.go")), " ")
+	declared := strings.Join(strings.Fields(read(t, "../../../lockkit/singleton/result.go")), " ")
 	got := find(`(\w+ = "\w+") //`, strings.ReplaceAll(declared, " Outcome = ", " = "))
 	if want := find(`(\w+ = "\w+")`, strings.Join(strings.Fields(source), " ")); !slices.Equal(got, want) {
 		t.Errorf("singleton.Outcome has the constants %q, want %q", got, want)
@@ -50,7 +50,7 @@ func TestEveryOutcomeIsListedAndExported(t *testing.T) {
 }
 
 func TestEveryOutcomeIsDocumented(t *testing.T) {
-	_, section, _ := strings.Cut(read(t, "../../docs/concepts.md"), "\n## Outcomes\n")
+	_, section, _ := strings.Cut(read(t, "../../../docs/concepts.md"), "\n## Outcomes\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	if got, want := find("(?m)^\\| `(\\w+)` \\| \\S", section), slices.Sorted(slices.Values(All())); !slices.Equal(got, want) {
 		t.Errorf("docs/concepts.md describes the outcomes %q, want %q", got, want)

@@ -80,6 +80,10 @@ var banned = []struct {
 
 // bannedIn returns the reason that a file may not import a path, or "" if it may.
 func bannedIn(file, path string) string {
+	inConstructs := under(file, "infra/cdk") && !strings.HasSuffix(file, "_test.go")
+	if inConstructs && (pkg{ImportPath: path}).matches("./internal/... -./internal/contract/... -./internal/base/...") {
+		return "the constructs may use only internal/contract and internal/base"
+	}
 	for _, b := range banned {
 		if (b.in == "" || under(file, b.in)) && (b.except == "" || !under(file, b.except)) && b.imports(path) {
 			return b.why

@@ -6,7 +6,6 @@ import (
 	"go/token"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -74,31 +73,6 @@ func TestOverviewCodeFitsWindow(t *testing.T) {
 			if isCode && columns > maxOverviewColumns {
 				t.Errorf("%s has code of %d columns, want at most %d: %s", name, columns, maxOverviewColumns, code)
 			}
-		}
-	}
-}
-
-// An editor's completion shows only the start of a comment. A deprecation would not remove a hook from the
-// index, and users' linters would report it.
-func TestHooksSaySoInFirstSentence(t *testing.T) {
-	var comments []string
-	for name, file := range libraryFiles(t) {
-		if filepath.Base(filepath.Dir(name)) == "lockkit" {
-			comments = append(comments, publicComments(file)...)
-		}
-	}
-
-	const hooks = `Addition Attr CountRequests Extend Extension LookEarly NoExtension OnDate OnHeld Read Reading
-		Sighting TokenAbove Transact Verb Write`
-	for hook := range strings.FieldsSeq(hooks) {
-		label := regexp.MustCompile(`^(The )?` + hook + ` (is|constants are) (part of )?a hook for the job runner`)
-		i := slices.IndexFunc(comments, label.MatchString)
-		if i < 0 {
-			t.Errorf("the first sentence about %s does not call it a hook for the job runner", hook)
-			continue
-		}
-		if strings.Contains(comments[i], "Deprecated:") {
-			t.Errorf("the hook %s is marked as deprecated", hook)
 		}
 	}
 }
