@@ -162,54 +162,49 @@ func TestTemplateErrorsNameWorkingCommand(t *testing.T) {
 Resources:
   Job: {Type: AWS::Lambda::Function, Properties: {Runtime: python3.12, Handler: app.handler, Timeout: 60, Code: {S3Bucket: builds, S3Key: job.zip}}}
   Rule: {Type: AWS::Events::Rule, Properties: {ScheduleExpression: rate(1 hour), Targets: [{Arn: !GetAtt Job.Arn, Input: '{"source": "north"}'}]}}`
-	const service = `
-provider: {runtime: "${self:custom.runtime}", timeout: 3}
-functions:
-  digest: {handler: src/mail.handler, events: [{schedule: {rate: rate(1 hour), input: {source: "it's north"}}}]}`
-	const module = `
-data "archive_file" "code" {
-  source_dir = "${path.module}/../src"
-}
-resource "aws_lambda_function" "digest" {
-  filename = data.archive_file.code.output_path
-  runtime  = "nodejs22.x"
-  handler  = "mail.send"
-  timeout  = 90
-}
-resource "aws_scheduler_schedule" "hourly" {
-  target {
-    arn   = aws_lambda_function.digest.arn
-    input = jsonencode({ source = "south" })
-  }
-}`
 	const synthesized = `{"Resources": {
   "Digest": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.12", "Handler": "mail.handler", "Timeout": 60}, "Metadata": {"aws:asset:path": "../src"}},
   "Rule": {"Type": "AWS::Events::Rule", "Properties": {"ScheduleExpression": "rate(1 hour)", "Targets": [{"Arn": {"Fn::GetAtt": ["Digest", "Arn"]}}]}}}}`
 	for name, c := range map[string]struct{ file, text, command, want string }{
-		"code in a bucket":    {"template.yaml", inBucket, "invoke Job", `"north"`},
-		"Serverless":          {"serverless.yml", "service: shop", "up", `"aws.events"`},
-		"Serverless schema":   {"serverless.yml", "service: shop", "up --schema serverless.yml", `"aws.events"`},
-		"Serverless function": {"serverless.yml", service, "invoke digest", `"IT'S NORTH"`},
-		"Terraform function":  {"terraform/main.tf", module, "up", `["south"]`},
-		"CDK function":        {"cdk.out/Shop.template.json", synthesized, "up", `"AWS.EVENTS"`},
-		"Terraform":           {"main.tf", "", "up", `"aws.events"`},
+		"code in a bucket":  {"template.yaml", inBucket, "invoke Job", `"north"`},
+		"Serverless":        {"serverless.yml", "service: shop", "up", `"aws.events"`},
+		"Serverless schema": {"serverless.yml", "service: shop", "up --schema serverless.yml", `"aws.events"`},
+		"CDK function":      {"cdk.out/Shop.template.json", synthesized, "up", `"AWS.EVENTS"`},
+		"Terraform":         {"main.tf", "", "up", `"aws.events"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			files := map[string]string{
 				c.file: c.text, "app.py": pythonReturning(`event["source"]`),
-				"src/mail.py": pythonReturning(`event["source"].upper()`), "src/mail.js": "exports.send = async (event) => [event.source]",
+				"src/mail.py": pythonReturning(`event["source"].upper()`),
 			}
 			if c.text == synthesized {
 				files["cdk.json"] = "{}"
 			}
 			p := newSAMProject(t, files)
 			_, message := p.shell("solotick "+c.command, false)
-			advice := regexp.MustCompile(`(\(cd .*)?solotick invoke \w+ --.*`).FindString(message)
+			advice := regexp.MustCompile(`solotick invoke \w+ --.*`).FindString(message)
 			if got, log := p.shell(shell.Line("sh", "-c", advice), true); got != c.want || !strings.Contains(log, "completed") {
 				t.Errorf("response = %s, want %s, after:\n%s%s", got, c.want, message, log)
 			}
 		})
+	}
+}
+
+func TestTerraformAdviceRunsFunctionWithInput(t *testing.T) {
+	t.Parallel()
+	p := newSAMProject(t, map[string]string{"main.tf": "", "app.js": "exports.handler = async (event) => [event.source]"})
+	_, message := p.shell("solotick up", false)
+
+	command := regexp.MustCompile(`Node.js: (.*)`).FindStringSubmatch(message)
+	input := regexp.MustCompile(`has an input, add (.*)\.`).FindStringSubmatch(message)
+	if command == nil || input == nil {
+		t.Fatalf("the error lacks a command with an input:\n%s", message)
+	}
+
+	advice := command[1] + " " + regexp.MustCompile(`\bINPUT\b`).ReplaceAllString(input[1], `{"source": "south"}`)
+	if got, log := p.shell(shell.Line("sh", "-c", advice), true); got != `["south"]` || !strings.Contains(log, "completed") {
+		t.Errorf("response = %s, after %s:\n%s", got, advice, log)
 	}
 }
 

@@ -37,22 +37,11 @@ func findTemplates() (found []string) {
 // deployment tool.
 func (o Options) soleTemplate() string {
 	hasArguments := o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0
-	if hasArguments || inModule() || otherToolFile() != "" {
+	if hasArguments || inModule() || slices.ContainsFunc(filesIn(".", ""), belongsToOtherTool) {
 		return ""
 	}
 	if found := findTemplates(); len(found) == 1 {
 		return found[0]
-	}
-	return ""
-}
-
-// otherToolFile returns a file that marks the current directory as a CDK, Serverless Framework
-// or Terraform project. It returns "" for any other project.
-func otherToolFile() string {
-	for _, file := range filesIn(".", "") {
-		if toolOf(file) != "" {
-			return file
-		}
 	}
 	return ""
 }

@@ -11,10 +11,7 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/internal/base/shell"
-	"github.com/solotick/solotick/internal/contract/describe"
-	"github.com/solotick/solotick/internal/dev/project/othertool"
 	"github.com/solotick/solotick/internal/dev/project/schema"
-	"github.com/solotick/solotick/internal/function/trigger"
 	"github.com/solotick/solotick/internal/toolkit/textfile"
 )
 
@@ -74,98 +71,32 @@ func startCommand(runtime, handler string) (start, requires string) {
 	return "CLIENT " + handler, ", with the command that starts its runtime client (Python: python3 -m awslambdaric; Node.js: aws-lambda-ric)"
 }
 
-// Deployment tools whose projects solotick cannot run directly.
-const (
-	cdk                 = "CDK"
-	serverlessFramework = "Serverless Framework"
-	terraform           = "Terraform"
-)
+// cdkSettings is the file that marks a CDK project.
+const cdkSettings = "cdk.json"
 
-// toolOf returns the deployment tool that a file such as cdk.json belongs to, or "".
-func toolOf(file string) string {
-	switch name := filepath.Base(file); {
-	case name == "cdk.json":
-		return cdk
-	case slices.Contains([]string{"serverless.yml", "serverless.yaml", "serverless.json", "serverless.ts", "serverless.js"}, name):
-		return serverlessFramework
-	case name == "terraform", strings.HasSuffix(name, ".tf"), strings.HasSuffix(name, ".tf.json"):
-		return terraform
-	}
-	return ""
+// belongsToOtherTool reports whether a file marks a CDK, Serverless Framework or Terraform project.
+func belongsToOtherTool(file string) bool {
+	name := filepath.Base(file)
+	markers := []string{cdkSettings, "serverless.yml", "serverless.yaml", "serverless.json", "serverless.ts", "serverless.js", "terraform"}
+	return slices.Contains(markers, name) || strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tf.json")
 }
 
-// otherToolHint explains how to run the functions of the project that a file belongs to. It
-// returns "" if [toolOf] does not recognize the file. If a function has the wanted name, the
-// hint omits the others.
+// otherToolHint explains what to run instead of passing another tool's file to --schema.
 func otherToolHint(file, wanted string) string {
-	var functions []othertool.Function
-	tool, dir := toolOf(file), filepath.Dir(file)
-	switch tool {
-	case cdk:
+	if filepath.Base(file) == cdkSettings {
 		return cdkHint(file, wanted)
-	case serverlessFramework:
-		functions = othertool.Serverless(readAll(file))
-	case terraform:
-		if filepath.Base(file) == "terraform" {
-			dir = file
-		}
-		functions = othertool.Terraform(readAll(filesIn(dir, ".tf")...))
-	default:
-		return ""
 	}
-	cause := fmt.Sprintf("%s belongs to a %s project, which solotick cannot run directly. ", file, tool)
-	if functions == nil {
-		return cause + `Run a function in the directory with its code, with your handler instead of app.handler:
-	Python: solotick invoke job --keep-event --command 'job=python3 -m awslambdaric app.handler'
-	Node.js: solotick invoke job --keep-event --command 'job=aws-lambda-ric app.handler'
-	If its schedule has an input, add that JSON as the last argument.`
-	}
-	var lines []string
-	for _, f := range functions {
-		lines = append(lines, functionHint(f, filepath.Join(dir, f.Dir)))
-	}
-	return cause + "Run a function as follows, and add its variables with --env NAME=VALUE:" + listHints(lines, wanted)
+	return fmt.Sprintf("invalid --schema %q: must be a SAM or CloudFormation template, or a table's definition\n%s", file, commandRemedy)
 }
 
 // listHints indents the lines of the wanted function, or all lines if it has none. Each line starts with
-// the quoted name of its function.
+// the quoted name of its function and a colon.
 func listHints(lines []string, wanted string) string {
-	isOther := func(line string) bool {
-		rest, found := strings.CutPrefix(line, shell.Quote(wanted))
-		return !found || strings.IndexAny(rest, ":, ") != 0
-	}
+	isOther := func(line string) bool { return !strings.HasPrefix(line, shell.Quote(wanted)+":") }
 	if own := slices.DeleteFunc(slices.Clone(lines), isOther); len(own) > 0 {
 		lines = own
 	}
-	return "\n\t" + strings.Join(slices.Compact(lines), "\n\t")
-}
-
-// functionHint returns the command that runs a function whose code is expected in dir.
-func functionHint(f othertool.Function, dir string) string {
-	for _, runtime := range []string{"python", "nodejs"} {
-		if f.Runtime == "" && hasModule(dir, runtime, f.Handler) {
-			f.Runtime = runtime
-		}
-	}
-	start, requires := startCommand(f.Runtime, f.Handler)
-	words := []string{"solotick", "invoke", f.Name, "--keep-event", "--command", f.Name + "=" + start}
-	if least := (trigger.Config{}).MinTimeout(); f.Timeout >= least {
-		words = append(words, "--timeout", describe.FormatDuration(f.Timeout))
-	} else if f.Timeout != 0 {
-		requires += fmt.Sprintf(" (raise its timeout to %s or more before you deploy the wrapper)", least)
-	}
-	if f.UnknownInput {
-		requires += ", with its schedule's input, if any, added as a JSON argument"
-	} else if f.Input != "" {
-		words = append(words, "--env", trigger.InputsVariable+"="+localInputs("["+f.Input+"]"), f.Input)
-	}
-	line := shell.Line(words...)
-	if !hasModule(dir, f.Runtime, f.Handler) {
-		requires += ", in the directory with its built code"
-	} else if dir != "." {
-		line = "(cd " + shell.Quote(dir) + " && " + line + ")"
-	}
-	return shell.Quote(f.Name) + requires + ": " + line
+	return "\n\t" + strings.Join(lines, "\n\t")
 }
 
 // cdkHint returns a command for each scheduled function in a CDK app's synthesized templates.

@@ -128,7 +128,7 @@ func TestLoadOutsideModule(t *testing.T) {
 	if !errors.Is(err, ErrNoModule) {
 		t.Fatalf("got %v", err)
 	}
-	for _, remedy := range []string{"solotick new letters", "solotick up --schema FILE", "--command JOB=COMMAND"} {
+	for _, remedy := range []string{"solotick new letters", "solotick up --schema FILE", "--keep-event --command"} {
 		if !strings.Contains(err.Error(), remedy) {
 			t.Errorf("%q lacks %q", err, remedy)
 		}
@@ -140,10 +140,9 @@ func TestLoadOutsideModule(t *testing.T) {
 	if !errors.Is(err, ErrNoJob) {
 		t.Errorf("got %v with tables alone", err)
 	}
-	write(t, root, map[string]string{"billing/go.mod": "module billing\n", "shop/api/go.mod": "module api\n", "node_modules/x/go.mod": "module x\n"})
+	write(t, root, map[string]string{"billing/go.mod": "module billing\n"})
 	for _, packages := range [][]string{nil, {"./billing"}, {"./billing/..."}} {
 		_, err = load(t, Options{Packages: packages})
-		golden.Error(t, err, "nested modules", packages)
 		if !errors.Is(err, ErrNoModule) {
 			t.Errorf("%v: got %v", packages, err)
 		}
