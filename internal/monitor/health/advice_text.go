@@ -214,6 +214,11 @@ func (e Entry) Advice() (advice Advice) {
 	return append(advice, e.adviceOfKind()...)
 }
 
+// WarnsOfRestart reports whether the entry's advice includes [RestartWarning].
+func (e Entry) WarnsOfRestart() bool {
+	return e.Kind == KindMissed && e.Missed.Cause != CauseWaited && e.Remedy.Repeats
+}
+
 // adviceOfKind returns the part of the advice that depends on the entry's kind.
 func (e Entry) adviceOfKind() Advice {
 	switch e.Kind {
@@ -227,7 +232,7 @@ func (e Entry) adviceOfKind() Advice {
 			return Advice{"Only if the handler does just one tick's work, rerun " + e.Missed.Object() + " instead:"}
 		}
 		advice := Advice{"Later runs do not cover a missed tick.", "A rerun " + NeedsEventTime + "."}
-		if e.Remedy.Repeats {
+		if e.WarnsOfRestart() {
 			advice = append(advice, RestartWarning)
 		}
 		return append(advice, "To rerun "+e.Missed.Object()+":")
