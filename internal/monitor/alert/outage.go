@@ -1,15 +1,34 @@
 package alert
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"github.com/solotick/solotick/internal/contract/overdue"
+	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // triggerWasOff reports whether the reported problem is a trigger that was off or bypassed the lock.
 func (r Record) triggerWasOff() bool { return r.State == Disabled || r.State == Bypassed }
+
+// UnreportedOutage returns the unreported ticks that were due while a job's trigger was off, once the trigger works
+// again or is edited. The result is zero for any other job, and after an error.
+func (r Record) UnreportedOutage(ctx context.Context, h *history.Store, j catalog.Job, o Observation) (health.Outage, error) {
+	outage, ended := r.EndedOutage(o, j.Entry())
+	if !ended {
+		return health.Outage{}, nil
+	}
+
+	entries, err := h.Collect(ctx, j.Spec.Name, o.OutageQueries(outage))
+	if err != nil {
+		return health.Outage{}, err
+	}
+
+	return o.OutageTicks(outage, entries), nil
+}
 
 // EndedOutage returns the argument of [health.Report.OutageTicks], given the job's current settings. It reports true
 // if the job's reported problem is a trigger that works again, or if a trigger was edited while it was off.

@@ -25,6 +25,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/attribute"
@@ -208,6 +209,21 @@ func (s *Store) List(ctx context.Context, job string, q Query) ([]Entry, error) 
 			return nil, err
 		}
 		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+// Collect returns the results of all queries, in order and with any duplicates. Only a failed request is an
+// error. An invalid entry just ends its query, because an error would fail every check until the entry expires.
+func (s *Store) Collect(ctx context.Context, job string, queries []Query) (entries []Entry, _ error) {
+	for _, q := range queries {
+		for entry, err := range s.All(ctx, job, q) {
+			if err == nil {
+				entries = append(entries, entry)
+			} else if requestFailed := errors.As(err, new(*smithy.OperationError)); requestFailed {
+				return nil, err
+			}
+		}
 	}
 	return entries, nil
 }

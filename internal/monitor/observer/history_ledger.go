@@ -2,10 +2,7 @@ package observer
 
 import (
 	"context"
-	"errors"
 	"time"
-
-	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/alert"
@@ -52,27 +49,12 @@ func (o *Observer) applyToLedger(ctx context.Context, event events.Detail) error
 	}
 
 	// Any other error is about this job's item, which a full check reports. Continue with what was read.
-	found.History, err = o.readHistory(ctx, change.Job, change.Queries(stored, watched, now))
+	found.History, err = o.History.Collect(ctx, change.Job, change.Queries(stored, watched, now))
 	if err != nil {
 		return err
 	}
 
 	return o.Records.UpdateLedger(ctx, change.Job, stored, func(l health.EncodedLedger) health.EncodedLedger { return change.Apply(l, watched, found, now) })
-}
-
-// readHistory returns the results of all queries, in order and with any duplicates. Only a failed request is an
-// error. An invalid entry just ends its query, because an error would fail every check until the entry expires.
-func (o *Observer) readHistory(ctx context.Context, job string, queries []history.Query) (entries []history.Entry, _ error) {
-	for _, q := range queries {
-		for entry, err := range o.History.All(ctx, job, q) {
-			if err == nil {
-				entries = append(entries, entry)
-			} else if requestFailed := errors.As(err, new(*smithy.OperationError)); requestFailed {
-				return nil, err
-			}
-		}
-	}
-	return entries, nil
 }
 
 // withLostWork assesses a job again with its stored evidence of lost work, in a full check, and updates the ledger.
@@ -105,7 +87,7 @@ func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob) poll
 		}
 	}
 	if p.err == nil {
-		p.Outage, p.err = o.endedOutage(ctx, c, p)
+		p.Outage, p.err = c.known[p.job.Spec.Name].UnreportedOutage(ctx, o.History, p.job, p.Observation)
 	}
 	return p
 }
@@ -137,36 +119,20 @@ func (o *Observer) listOutage(ctx context.Context, r alert.Record) error {
 // withUnreportedOutage sets a job's Outage in a check of unfinished ticks. A full check may have left the outage's
 // message unsent, and any other change of the job's state would then lose its commands.
 func (o *Observer) withUnreportedOutage(ctx context.Context, c *check, p polledJob) polledJob {
-	if _, ended := c.known[p.job.Spec.Name].EndedOutage(p.Observation, p.job.Entry()); !ended || p.err != nil {
+	record := c.known[p.job.Spec.Name]
+	if _, ended := record.EndedOutage(p.Observation, p.job.Entry()); !ended || p.err != nil {
 		return p
 	}
 
 	in := p.input
-	in.Evidence, _ = o.Records.ReadForCheck(ctx, in, false) // endedOutage reads the history too, and returns its error
-	withEvidence := p
+	in.Evidence, _ = o.Records.ReadForCheck(ctx, in, false) // UnreportedOutage reads the history too, and returns its error
+	withEvidence := p.Observation
 	withEvidence.Report = health.Assess(in)
 	p.err = withEvidence.MissedUnread
 	if p.err == nil {
-		p.Outage, p.err = o.endedOutage(ctx, c, withEvidence)
+		p.Outage, p.err = record.UnreportedOutage(ctx, o.History, p.job, withEvidence)
 	}
 	return p
-}
-
-// endedOutage returns the unreported ticks that were due while a job's trigger was off, once the trigger works
-// again or is edited. The result is zero for any other job.
-func (o *Observer) endedOutage(ctx context.Context, c *check, p polledJob) (health.Outage, error) {
-	name := p.job.Spec.Name
-	outage, ended := c.known[name].EndedOutage(p.Observation, p.job.Entry())
-	if !ended {
-		return health.Outage{}, nil
-	}
-
-	entries, err := o.readHistory(ctx, name, p.OutageQueries(outage))
-	if err != nil {
-		return health.Outage{}, err
-	}
-
-	return p.OutageTicks(outage, entries), nil
 }
 
 // unreportedGap describes the gap that the job's next alert may report. It returns nil if no gap awaits
@@ -178,7 +144,7 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 	hasUnexplainedGap := queries != nil
 	hasOwnGap := hasUnexplainedGap && p.job.Spec.After == "" // see [health.Report.CatchUpNotice]
 	if mayAlert && hasOwnGap && c.known[name].AwaitsGap(p.Observation, p.at) {
-		entries, err := o.readHistory(ctx, name, queries)
+		entries, err := o.History.Collect(ctx, name, queries)
 		if err != nil {
 			return nil, err
 		}
@@ -193,11 +159,11 @@ func (o *Observer) unreportedGap(ctx context.Context, c *check, p polledJob, w h
 // history for their causes. After a schedule edit, it also adds the ticks that failed before a check saw the edit.
 func (o *Observer) recordCheck(ctx context.Context, p polledJob, stored health.EncodedLedger) error {
 	name := p.job.Spec.Name
-	entries, err := o.readHistory(ctx, name, p.CheckQueries())
+	entries, err := o.History.Collect(ctx, name, p.CheckQueries())
 	if err != nil {
 		return err
 	}
-	beforeEdit, err := o.readHistory(ctx, name, p.ReplayQueries())
+	beforeEdit, err := o.History.Collect(ctx, name, p.ReplayQueries())
 	if err != nil {
 		return err
 	}

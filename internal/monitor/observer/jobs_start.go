@@ -83,7 +83,7 @@ func (o *Observer) noteLostPause(ctx context.Context, c *check, gone alert.Recor
 
 // lostPauseSettled applies [settlesLostPause] to a job's newest history. If that is unreadable, the job pages.
 func (o *Observer) lostPauseSettled(ctx context.Context, lock string) bool {
-	entries, _ := o.readHistory(ctx, lock, []history.Query{{Limit: 100}})
+	entries, _ := o.History.Collect(ctx, lock, []history.Query{{Limit: 100}})
 	return slices.ContainsFunc(entries, func(e history.Entry) bool { return settlesLostPause(e.Detail) })
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/solotick/solotick/internal/monitor/alert"
 	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/monitor/health"
-	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // UnreportedOutage returns the ticks that the observer's next alert will name, if a plain function's trigger has been
@@ -27,15 +26,6 @@ func (c *Client) UnreportedOutage(ctx context.Context, j catalog.Job, r health.R
 		return health.Outage{}
 	}
 
-	outage, _ := record.EndedOutage(alert.Observation{Report: r}, j.Entry())
-	var entries []history.Entry
-	for _, q := range r.OutageQueries(outage) {
-		found, err := c.History.List(ctx, j.Spec.Name, q)
-		if err != nil {
-			return health.Outage{}
-		}
-		entries = append(entries, found...)
-	}
-
-	return r.OutageTicks(outage, entries)
+	outage, _ := record.UnreportedOutage(ctx, c.History, j, alert.Observation{Report: r})
+	return outage
 }
