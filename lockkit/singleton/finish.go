@@ -185,6 +185,8 @@ func (f *finisher) verdictAfterRelease(w workResult, err error, retried bool) ve
 
 	completed := w.outcome == Completed
 	hasTick := !w.run.Tick.IsZero()
+	// A lease keeps its first reason, which is ReasonReleased after an attempt that has timed out.
+	takenOver := gone && (ended.Reason == lockkit.ReasonTakenOver || ended.Reason == lockkit.ReasonReleased)
 	switch {
 	case committed && !f.end.committed:
 		f.res.warn(fmt.Sprintf("the Commit returned an error but was applied: the tick is completed, although `solotick status` shows this run as %s", w.outcome))
@@ -196,7 +198,7 @@ func (f *finisher) verdictAfterRelease(w workResult, err error, retried bool) ve
 		return verdict{w.outcome, cmp.Or(w.err, error(ended))}
 	case completed && gone && retried && f.completedSince():
 		f.res.warn("the release got no response, but this run or a later one completed the tick: " + ended.Error())
-	case completed && gone && retried && ended.Reason == lockkit.ReasonTakenOver: // the lease was valid when the handler returned, so the work is done
+	case completed && retried && takenOver: // the lease was valid when the handler returned, so the work is done
 		f.res.warn("the handler succeeded, but the lock was taken over during the release, so the tick may run again: " + ended.Error())
 	case completed && gone:
 		return verdict{Lost, fmt.Errorf("the handler returned nil, but the lease was lost before the release: %w", ended)}

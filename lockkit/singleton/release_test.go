@@ -107,6 +107,29 @@ func TestLateReleaseIsLostDespiteCompletedTick(t *testing.T) {
 	})
 }
 
+// A call of Lease.Release gives up after five seconds, so the later takeover is found by a second call.
+func TestTakeoverBetweenReleaseAttemptsLeavesRunCompleted(t *testing.T) {
+	for _, outage := range []time.Duration{time.Second, 7 * time.Second} {
+		t.Run(outage.String(), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				long := spec
+				long.Lease = 30 * time.Second
+				long.Timeout = 5 * time.Minute
+				res, err := w.invoke(w.process("a"), long, w.scheduled(0), func(context.Context, *singleton.Run) error {
+					w.put(lockkit.Item{"owner": s("successor"), "run": nil, "rvn": s("v9"), "fence": n(1 << 50)})
+					time.AfterFunc(outage, w.db.Inject(locktest.Fault{Count: -1, Kind: locktest.FaultThrottle}))
+					return nil
+				})
+
+				w.want(res, err, singleton.Completed)
+				if res.Marked {
+					t.Error("the tick is marked")
+				}
+			})
+		})
+	}
+}
+
 func TestReleaseTimeoutIsCompletedButNotMarked(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
