@@ -27,6 +27,7 @@ const (
 var (
 	errBaselineFailed = errors.New("the tick does not complete even without a crash")
 	errNoWrites       = errors.New("the job neither writes to a DynamoDB table nor saves a checkpoint, so --crash has nothing to test")
+	errNoWork         = errors.New("the job writes to no DynamoDB table, and its only transaction ends its work, so --crash has nothing to test: give its loop several items or pages")
 	errInputConsumed  = errors.New("the job had less work in later runs, so --crash could not test it: " + consumedAdvice)
 )
 
@@ -69,6 +70,9 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 		return false, errNoWrites
 	}
 	hasWrites := len(want.writes) > 0
+	if !hasWrites && want.checkpoints == 1 && want.committed {
+		return false, errNoWork
+	}
 	if !hasWrites {
 		if err := confirm(o.question(len(points))); err != nil {
 			return false, err
@@ -245,6 +249,7 @@ type trial struct {
 	written     int      // items in those writes; a batch counts as one for each table
 	checkpoints int      // transactions without such writes before the crash
 	killed      bool     // the job reached the crash point
+	committed   bool     // the last run committed, or finished its loop
 	last        lambda.Result
 	tables      contents
 	changed     int // items that differ from the seed data
@@ -308,10 +313,13 @@ func (o Options) crashAfter(ctx context.Context, point crashPoint, input []byte)
 		if err != nil {
 			return false, err
 		}
-		w.last, err = o.finishTick(ctx, p, input, point != crashPoint{})
+		last, err := o.finishTick(ctx, p, input, point != crashPoint{})
 		if err != nil {
 			return false, err
 		}
+
+		w.last = last.Result
+		w.committed = last.Run.Result != nil && last.Run.Result.Committed
 		w.tables, err = contentsOf(ctx, p.Client, o.Tables)
 		w.changed = changedItems(seed, w.tables)
 		return true, err
@@ -323,7 +331,7 @@ func (o Options) crashAfter(ctx context.Context, point crashPoint, input []byte)
 // finishTick invokes the function until the tick completes or cannot continue, and returns the
 // last result. If a job without FinishWithin runs out of time, finishTick retries it at most
 // Retries times, as Lambda would.
-func (o Options) finishTick(ctx context.Context, p *playground.Playground, input []byte, crashes bool) (lambda.Result, error) {
+func (o Options) finishTick(ctx context.Context, p *playground.Playground, input []byte, crashes bool) (playground.Invocation, error) {
 	spec := o.Functions[0].Spec
 	retries, follow := spec.Retries, playground.Follow{Serial: true, Waits: o.reportWait} // each trial must write in the same order
 	follow.Ended = func(lambda.Result) { o.awaitAsync(ctx, p) }
@@ -338,12 +346,12 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 		result, err := p.Finish(ctx, spec.Name, input, follow)
 		switch {
 		case err != nil || o.completed(result.Result):
-			return result.Result, err
+			return result, err
 		case result.Run.Outcome == string(singleton.OutOfTime) && retries > 0:
 			retries--
 			deadline = time.Now().Add(takeoverLimit)
 		case !crashes, time.Now().After(deadline), result.Failed() && result.FunctionError != lambda.ErrorExit:
-			return result.Result, nil
+			return result, nil
 		}
 	}
 }

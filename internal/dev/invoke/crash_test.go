@@ -92,6 +92,17 @@ func TestCrashesKillsJobWithoutWritesAfterCheckpoints(t *testing.T) {
 	}
 }
 
+func TestCrashesFailsIfLoopHasNoItems(t *testing.T) {
+	t.Parallel()
+	o, _, response := jobOptions(t, "list consumed")
+	o.Functions[0].Env["INPUT"] = filepath.Join(t.TempDir(), "consumed")
+
+	ok, err := Crashes(t.Context(), o, func(string) error { return nil })
+	if ok || !errors.Is(err, errNoWork) {
+		t.Errorf("got %v, %v, want errNoWork\n%s", ok, err, response)
+	}
+}
+
 func TestCrashesKillsJobWithWritesAfterCheckpoints(t *testing.T) {
 	t.Parallel()
 	for mode, want := range map[string]bool{
