@@ -20,10 +20,12 @@ func Health(levels map[string]health.Level, readErr error) Check {
 		switch level {
 		case health.Blocked, health.Overdue, health.Failing:
 			return broken("a job that works", "a job that is "+level.String()+": "+details)
-		case health.Unknown, health.Unstarted, health.Retrying:
-			return notTried("the job's health is %q: %s", level, details)
-		default:
+		case health.Healthy, health.Paused, health.Off:
 			return held("the job's health is %q", level)
+		case health.Missed, health.Incomplete:
+			return held("the job works, but has unfinished work: %s", details)
+		default:
+			return notTried("the job's health is %q: %s", level, details)
 		}
 	}}
 }
