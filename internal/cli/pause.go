@@ -50,6 +50,7 @@ See docs/operations.md#pause-or-stop-a-job.`,
 			if err != nil {
 				return err
 			}
+			t.warnOfAccepted(jobs)
 			zone := time.Local
 			if len(jobs) == 1 {
 				zone = operator.Zone(jobs[0])
@@ -95,5 +96,17 @@ func jobOrAll(all *bool) cobra.PositionalArgs {
 			return fmt.Errorf("--all cannot be used with a job name (%s)", show.Quote(args[0]))
 		}
 		return nil
+	}
+}
+
+// warnOfAccepted warns that a pause does not stop the triggers that an operator has accepted without a lock.
+func (t *target) warnOfAccepted(jobs []catalog.Job) {
+	warned := map[string]bool{}
+	for _, j := range jobs {
+		function := j.Unlocked.Function
+		if accepted := j.Unlocked.DescribeAccepted(); accepted != "" && !warned[function] {
+			warned[function] = true
+			t.warn(function + ": " + accepted + "; such triggers ignore the pause")
+		}
 	}
 }

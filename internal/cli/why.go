@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/discovery"
 	"github.com/solotick/solotick/internal/ops/diagnose"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -25,7 +27,8 @@ dead.`,
 		Example: "  solotick --stack solotick-prod why nightly-report --at 02:00",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			client, jobs, err := t.selectJobs(cmd, args, true)
+			name := strings.TrimSuffix(args[0], discovery.UnlockedSuffix) // as in the alert's command
+			client, jobs, err := t.selectJobs(cmd, []string{name}, true)
 			if err != nil {
 				return err
 			}

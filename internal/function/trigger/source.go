@@ -4,8 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -125,6 +127,34 @@ func (c Config) Predict(s Source) (e Event, stuck bool) {
 		first.Guarantee = OneAtATime
 	}
 	return Event{Guarantee: first.Guarantee, Trigger: first.Trigger}, false
+}
+
+// VaryingField returns the name of the first field beside the input's tick that would give each event a different lock.
+// It returns "" if there is none, or if the input has no tick.
+func (s Source) VaryingField() string {
+	var deliveries [2]map[string]string
+	for i := range deliveries {
+		payload, _ := s.Event(time.Date(2030, 1, 1+i, 2, 3, 4, 0, time.UTC))
+		value, _ := decode(payload)
+		fields, _ := value.(map[string]any)
+		due, _ := fields["tick"].(string)
+		if parseTime(due).IsZero() {
+			return ""
+		}
+
+		takeTick(fields)
+		deliveries[i] = map[string]string{}
+		for name, field := range fields {
+			deliveries[i][name] = strings.ReplaceAll(string(encode(field)), due, "")
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(deliveries[0])) {
+		if deliveries[0][name] != deliveries[1][name] {
+			return name
+		}
+	}
+	return ""
 }
 
 // IgnoresTick reports whether the source's input has the scheduled time, but looks like a default

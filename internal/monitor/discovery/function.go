@@ -61,6 +61,7 @@ type Function struct {
 	badVariables    []string // the names of the other invalid variables
 	after           dependency
 	unadopted       []unadoptedTrigger
+	accepted        []string // see [Accept]
 	encrypted       []string // the names of the schedules that cannot be decrypted
 	environmentSize int      // see [trigger.EnvironmentSize]
 }
@@ -142,7 +143,7 @@ func (f *Function) SuggestInputs() (string, []Problem) {
 	}
 	var sources []trigger.Source
 	for _, t := range f.Triggers {
-		if !t.EscapesTick() { // listing such an input would let duplicates run
+		if !t.EscapesTick() && !f.accepts(t) { // listing an escaped tick would let duplicates run
 			sources = append(sources, t.Source)
 		}
 	}

@@ -48,6 +48,9 @@ func (f *Function) Problems() []Problem {
 		return nil
 	}
 	all := slices.Clone(f.problems)
+	for i, p := range all {
+		all[i] = f.acceptAlias(p)
+	}
 	if f.Adopted && f.withoutBus {
 		all = append(all, Problem{Code: "settings", Text: noHistoryWarning, Warning: true})
 	}
@@ -65,7 +68,9 @@ func (f *Function) Problems() []Problem {
 // that cannot be parsed.
 func (f *Function) triggerProblems(t Trigger) (problems []Problem) {
 	event, constantTime := f.Config.Predict(t.Source)
-	if text, found := f.continuationProblem(t); found {
+	if f.accepts(t) {
+		problems = append(problems, acceptedProblem(t.Name()))
+	} else if text, found := f.continuationProblem(t); found {
 		problems = append(problems, Problem{Code: "input", Text: text, Warning: t.Disabled})
 	} else if event.Guarantee == trigger.Unlocked {
 		problems = append(problems, f.unlockedInput(t, constantTime))
@@ -112,13 +117,27 @@ func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 	if constantTime {
 		risk = "has a constant time, so it runs only once"
 	}
-	text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
+	text := fmt.Sprintf("the input of %s %s: %s", t.Name(), risk, inputRemedy(t, constantTime))
 	if t.EscapesTick() {
 		text = f.escapedTick(t, risk)
 	}
 
 	variablesUnreadable := slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code == "environment" })
 	return Problem{Code: "input", Text: text, Warning: variablesUnreadable || t.Disabled}
+}
+
+// inputRemedy says how to make a trigger's input take a lock.
+func inputRemedy(t Trigger, constantTime bool) string {
+	if constantTime && t.Scheduler() {
+		return "replace that time with <aws.scheduler.scheduled-time>"
+	}
+	if constantTime {
+		return "replace that time with the event's $.time, by using an input transformer"
+	}
+	if field := t.VaryingField(); field != "" {
+		return fmt.Sprintf(`remove the field %.40q, which changes with every event; the fields beside "tick" must be constant`, field)
+	}
+	return "add the input to " + trigger.InputsVariable + ` (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`
 }
 
 // escapedTick describes an input that [trigger.Source.EscapesTick], given its effect.

@@ -23,10 +23,12 @@ type Unlocked struct {
 // UnlockedTrigger is an enabled trigger that takes no lock.
 type UnlockedTrigger struct {
 	Name string
-	// Problem gives the cause and the remedy. It quotes no variable or input, so it is safe for alerts and logs.
+	// Problem gives the cause and the remedy. It quotes no value of a variable or input, so it is safe for alerts and logs.
 	Problem string
 	// Doubtful is set if the function's variables are unreadable, because they may list the trigger's input.
 	Doubtful bool
+	// Accepted is set only after [Accept].
+	Accepted bool
 }
 
 // IsUnlockedKey reports whether a stored name is an [Unlocked.Key] instead of the name of a lock.
@@ -57,6 +59,10 @@ func (f *Function) unlockedTriggers() (all []UnlockedTrigger) {
 		if !t.Disabled && !f.takesLock(t) {
 			all = append(all, f.explainUnlocked(t))
 		}
+	}
+
+	for i, t := range all {
+		all[i].Accepted = slices.Contains(f.accepted, t.Name)
 	}
 	return all
 }

@@ -11,6 +11,12 @@ import (
 // accepted. It returns "" if there are none, or without [Input.Evidence].
 func (r Report) Unlocked() string { return DescribeUnlocked(r.unlocked) }
 
+// HasUnlocked reports whether the job's function has a trigger that takes no lock, even an accepted one.
+func (r Report) HasUnlocked() bool { return len(r.job.Unlocked.Triggers) > 0 }
+
+// Accepted is [discovery.Unlocked.DescribeAccepted] for the job's function.
+func (r Report) Accepted() string { return r.job.Unlocked.DescribeAccepted() }
+
 // DescribeUnlocked returns the cause and the remedy of the first trigger, and the names of any others. It returns ""
 // if there are no triggers.
 func DescribeUnlocked(u discovery.Unlocked) string {

@@ -60,9 +60,17 @@ func (s *Stack) verifyAdopted(ctx context.Context, j *discovery.AdoptedJob) Find
 	case !j.Function.Verified():
 		return notTried("the function was not invoked, because its configuration does not prove that it would skip a completed tick: %s", strings.Join(warnings, "; "))
 	case j.Guarantee != trigger.OncePerTick:
-		return notTried("the configuration is valid, but the function was not invoked: its triggers send no tick, so a test event would run the handler instead of being skipped as a duplicate")
+		return notTried("the configuration is valid%s, but the function was not invoked: its triggers send no tick, so a test event would run the handler instead of being skipped as a duplicate", acceptedRemark(j.Unlocked))
 	}
 	return held("the configuration is valid")
+}
+
+// acceptedRemark names a function's accepted triggers in parentheses after a space, or returns "".
+func acceptedRemark(u discovery.Unlocked) string {
+	if accepted := u.DescribeAccepted(); accepted != "" {
+		return " (" + accepted + ")"
+	}
+	return ""
 }
 
 // installationNeeds returns the permissions needed to check the installation and its adopted

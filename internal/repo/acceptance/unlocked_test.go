@@ -56,8 +56,8 @@ func TestUnlockedTriggerPagesUntilFixed(t *testing.T) {
 		"fixed JSON":             {function: simulation.Function{Input: "{}"}, fix: list},
 		"wrapped Go":             {function: simulation.Function{Input: "null", Scheduler: true, Runtime: simulation.GoWrap}, fix: list},
 		"alias":                  {function: simulation.Function{Input: "{}", Alias: "live"}, fix: list},
-		"constant tick":          {function: simulation.Function{Input: constantTick}, fix: "has a constant time"},
-		"varying field":          {function: simulation.Function{Input: varyingField, Scheduler: true}, fix: "keep the other fields constant"},
+		"constant tick":          {function: simulation.Function{Input: constantTick}, fix: "replace that time with"},
+		"varying field":          {function: simulation.Function{Input: varyingField, Scheduler: true}, fix: "which changes with every event"},
 		"long job":               {function: simulation.Function{Input: "{}", Spec: longJobSpec}, fix: "requires a tick"},
 		"alias without solotick": {function: simulation.Function{Alias: "live", Scheduler: true}, oldVersion: true, fix: "publish a new version"},
 	} {
