@@ -21,9 +21,9 @@ func newWhy(t *target) *cobra.Command {
 the job's schedule is unknown, it explains the last run instead. It reads the
 lock, history and dead-letter queues without changing them.
 
-Exit code 1 means that the tick is neither completed nor running. For a plain
-lock, which no job has used, it means that the lock is free or its holder seems
-dead.`,
+Exit code 1 means that the tick is neither completed nor running. A closed tick
+gives 0 if the job needs no action. For a plain lock, which no job has used, 1
+means that the lock is free or its holder seems dead.`,
 		Example: "  solotick --stack solotick-prod why nightly-report --at 02:00",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,7 +48,7 @@ dead.`,
 				} else {
 					result.Print(t.screen())
 				}
-				if !result.Reason.Ran() {
+				if !result.Settled() {
 					return &exitError{code: exitFailed}
 				}
 				return nil

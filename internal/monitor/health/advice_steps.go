@@ -75,7 +75,9 @@ func (e Entry) Steps(job string) (steps []Step) {
 		add("The schedule has changed since then, so the ticks of that time are unknown. Rerun each tick that you need with --tick and --force, and then close the entry:", "progress", e.CloseFlags())
 	case e.Pages(), itemloop.WasCalledAgain(e.Ignored.Err), itemloop.HasRanEarly(e.Ignored.Err), e.Kind == KindFailedRerun:
 		add("If nothing is missing, close the entry instead:", "progress", e.CloseFlags())
-	case e.mayBeHandled():
+	case e.skipsToClose != nil:
+		steps = append(steps, e.closeSkipsStep(job))
+	case e.mayBeHandled() && e.Count == 1:
 		add("If the items need no retry, close the entry instead:", "progress", e.CloseFlags())
 	case e.Remedy.Requires(CheckLog):
 		add("If the log shows that the work is done, close the entry instead:", "progress", e.CloseFlags())

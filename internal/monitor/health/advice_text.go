@@ -330,6 +330,12 @@ func (e Entry) skipsAdvice() Advice {
 			fixFirst + "rerun the whole tick.",
 			"That repeats its other items, and those that --skipped has retried get different idempotency keys:",
 		}
+	case e.Count > 1 && e.mayBeHandled():
+		return Advice{
+			"A later tick or its retry may already have handled these items.",
+			"Another retry would then handle them again, because each tick has its own idempotency keys.",
+			"Only if they are still missing, or if each tick's work differs, fix the cause and retry the newest listed tick:",
+		}
 	case e.Count > 1:
 		return Advice{
 			fixFirst + "retry the newest tick's skipped items.",

@@ -26,7 +26,8 @@ type List struct {
 	// only the newest of each, so only the history still shows any earlier ones.
 	Uncopied bool
 
-	omitted []Entry
+	omitted       []Entry
+	errorsToClose Entry // see [List.CloseErrorsStep]
 }
 
 // Empty reports whether the job is known to have no unfinished work.
@@ -34,6 +35,9 @@ func (l List) Empty() bool { return len(l.Entries) == 0 && !l.Incomplete }
 
 // All returns the entries, including those beyond [MaxEntries].
 func (l List) All() []Entry { return slices.Concat(l.Entries, l.omitted) }
+
+// Omitted returns the number of entries beyond [MaxEntries].
+func (l List) Omitted() int { return len(l.omitted) }
 
 // Passed returns the entries that a later completed tick has left behind, which are those that are not Open. The
 // result inherits Incomplete, but not Dropped or Uncopied.
@@ -64,6 +68,7 @@ func (e Entry) only(tick time.Time) Entry {
 		tick = e.Missed.First // the due time, which can differ from the delivered tick
 	case e.Kind == KindSkippedItems:
 		e.Items = itemsOf(e.Items, tick)
+		e.skipsToClose = nil
 	default:
 		return e
 	}
@@ -101,6 +106,9 @@ func (r Report) Unfinished() List {
 	dropRedundantRemedies(entries)
 	for i, e := range entries {
 		entries[i] = r.withCircumstances(e) // sets Closable, and adapts the remedy to a pause or an unrecorded completion
+		if e.GroupsSkips() {
+			entries[i] = r.withSkipsToClose(entries[i], slices.Concat(entries[:i], entries[i+1:]))
+		}
 	}
 	dropped := r.ledger.dropped(r.at)
 	uncopied := slices.ContainsFunc(entries, r.lacksCopy)
@@ -108,6 +116,9 @@ func (r Report) Unfinished() List {
 	list := bounded(entries, unread || dropped || uncopied)
 	list.Dropped = dropped
 	list.Uncopied = uncopied
+	if list.Omitted() > 0 {
+		list.errorsToClose = r.errorsToClose(entries)
+	}
 	return list
 }
 

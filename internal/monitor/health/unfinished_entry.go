@@ -63,6 +63,7 @@ type Entry struct {
 
 	done         time.Time // the job's last completed tick
 	ticksUnknown bool      // each tick of a gap needs its own run, but their schedule is unknown
+	skipsToClose *Entry    // the ticks of a group of skipped items that one command can close, or nil
 }
 
 // Action is what a [Remedy] does.
@@ -130,11 +131,10 @@ func (e Entry) Pages() bool {
 	return e.Level.Unhealthy() && (e.Kind == KindWorkLeft || itemloop.WasCalledAgain(e.Ignored.Err))
 }
 
-// mayBeHandled reports whether the entry is one tick's skipped items, which a later tick or its retry may
+// mayBeHandled reports whether the entry is skipped items that a later tick or its retry may
 // have handled. The lock item does not record which keys a run has handled.
 func (e Entry) mayBeHandled() bool {
-	retriesOneTick := e.Kind == KindSkippedItems && e.Remedy.Action == RetrySkipped && e.Count == 1
-	return retriesOneTick && e.done.After(e.Last)
+	return e.Remedy.Action == RetrySkipped && e.done.After(e.Last)
 }
 
 // Ticks returns the due times of missed ticks, oldest first. They can belong to an earlier schedule.

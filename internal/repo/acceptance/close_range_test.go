@@ -63,7 +63,7 @@ func TestWhyAdvisesNoRerunOfNewDueTimeInClosedGap(t *testing.T) {
 				s.Reschedule(f, "cron(45 * * * ? *)")
 				s.Pass(12 * time.Minute)
 
-				out := s.Want(exitFailed, "why export", "02:45 UTC was skipped", "Nothing to do", "closed it")
+				out := s.Want(exitOK, "why export", "02:45 UTC was skipped", "Nothing to do", "closed it")
 				if strings.Contains(out.Stdout, "--force") {
 					s.Errorf("why advises a rerun:\n%s", out.Stdout)
 				}
