@@ -26,6 +26,16 @@ func (j *deployedJob) commandTarget() string {
 	return j.function + trigger.LocalAlias
 }
 
+// runsUnlocked reports whether the job's schedule runs the handler without the lock.
+func (j *deployedJob) runsUnlocked() bool {
+	a := j.Adopted()
+	if a == nil || a.Trigger.Observer || a.Trigger.InputErr != nil || a.Config.CallsStart() {
+		return false
+	}
+	event, constantTime := a.Config.Predict(a.Trigger.Source())
+	return event.Guarantee == trigger.Unlocked && !constantTime
+}
+
 // functions serves the Lambda API of the local account.
 type functions struct{ *Playground }
 

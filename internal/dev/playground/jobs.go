@@ -266,6 +266,10 @@ func (p *Playground) manifest() manifest.Manifest {
 			spec.Schedule = ""
 			name = ""
 			off = false
+		} else if j.runsUnlocked() { // its runs complete no ticks, so none can be overdue or missed
+			spec.Schedule = ""
+			spec.ExpectedInterval = 0
+			name = ""
 		}
 		language, event := "", any(nil)
 		if j.Runtime != nil {

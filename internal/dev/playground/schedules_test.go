@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
 func parsed(t *testing.T, expression string) schedule.Schedule {
@@ -109,5 +111,19 @@ func TestManifestKeepsScheduleThatIsOff(t *testing.T) {
 		if j := p.manifest().Jobs[0]; j.Spec.Schedule != c.schedule || j.Spec.TimeZone != invoices.TimeZone || j.Disabled != c.off {
 			t.Errorf("%+v: schedule %q in %q, disabled %t", c, j.Spec.Schedule, j.Spec.TimeZone, j.Disabled)
 		}
+	}
+}
+
+// A run without the lock completes no tick, so the observer would report every tick as lost.
+func TestManifestOmitsScheduleThatTakesNoLock(t *testing.T) {
+	for input, want := range map[string]string{"": invoices.Schedule, `{"tick":"2000-01-01T00:00:00Z"}`: invoices.Schedule, `{"shop":1}`: ""} {
+		adopted := &project.Adopted{Trigger: schema.Trigger{Resource: "monthly", Schedule: invoices.Schedule, Input: input}}
+		p, _ := mustOpen(t, monthly(t, "never"))
+		opened := p.current.Swap(newJobs([]project.Function{{Spec: invoices, Runtime: &project.Runtime{Adopted: adopted}}}))
+
+		if got := p.manifest().Jobs[0].Spec.Schedule; got != want {
+			t.Errorf("input %s: got schedule %q, want %q", input, got, want)
+		}
+		p.current.Store(opened)
 	}
 }
