@@ -23,6 +23,8 @@ func TestLostJobPages(t *testing.T) {
 			p.expect(75, "resolve recovered")
 		} else {
 			p.expect(75, "resolve recovered", "notice missed_ticks")
+			p.wantHealth("missed")
+			p.Want(exitOK, "run export --tick 03:00 --force --yes")
 		}
 		p.expect(135)
 		p.Want(exitOK, "status --check")
