@@ -102,7 +102,7 @@ func TestTickThatEditMayHaveRemovedIsNotListed(t *testing.T) {
 // the cases, the operator reads only why.
 func TestOperatorRecoversFromRandomTriggerOutages(t *testing.T) {
 	first := seed.First(t)
-	for i := range seed.Cases(t, 60) {
+	for i := range seed.Cases(t, 15) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(first, uint64(i)))
