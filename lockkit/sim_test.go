@@ -310,9 +310,3 @@ func (w *simWorld) monitor(ctx context.Context) {
 		w.mu.Unlock()
 	}
 }
-
-func (w *simWorld) faultsEnded() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.faultsOver
-}

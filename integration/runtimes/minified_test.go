@@ -47,7 +47,7 @@ var nodeSamples = map[string]func(j *clientJob){
 	"tokens":     sendsMails(6, "USER_POOL=eu_a"),
 	"scan": func(j *clientJob) {
 		j.must(locktest.CreateTable(j.Context(), j.Client(), "users", "id", ""))
-		j.must(j.DB.Put("users", map[string]types.AttributeValue{
+		j.must(j.Put("users", map[string]types.AttributeValue{
 			"id": &types.AttributeValueMemberS{Value: "ada"}, "optIn": &types.AttributeValueMemberBOOL{Value: true},
 		}))
 		sendsMails(1)(j)

@@ -37,19 +37,6 @@ func TestMonthlyRecipeBillsEachMonthOnce(t *testing.T) {
 	}
 }
 
-func earlierEndedMonths(first, since, tick time.Time) (months []string) {
-	start := time.Date(since.Year(), since.Month(), 1, 0, 0, 0, 0, time.UTC)
-	if start.Before(first) {
-		start = first
-	}
-	current := time.Date(tick.Year(), tick.Month(), 1, 0, 0, 0, 0, time.UTC)
-
-	for month := start; month.Before(current); month = month.AddDate(0, 1, 0) {
-		months = append(months, month.Format("2006-01"))
-	}
-	return months
-}
-
 func TestMonthlyRecipeSurvivesCrashes(t *testing.T) {
 	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)

@@ -45,6 +45,7 @@ const (
 	AttrWaiting = "waiting" // L of M {tick N, until N}, the runs that wait for the lock in tick order
 )
 
+// The values and limits of the attributes.
 const (
 	Type     = "LOCK" // the value of AttrType
 	MaxLabel = 256    // characters in a holder's label

@@ -41,7 +41,7 @@ func FindUnlocked(functions []*Function) map[string]Unlocked {
 	all := map[string]Unlocked{}
 	for _, f := range functions {
 		if f.Adopted {
-			triggers := append(all[f.Name].Triggers, f.unlockedTriggers()...)
+			triggers := slices.Concat(all[f.Name].Triggers, f.unlockedTriggers())
 			all[f.Name] = Unlocked{Function: f.Name, Key: f.ARN + UnlockedSuffix, Triggers: triggers}
 		}
 	}

@@ -10,8 +10,8 @@ var upgradeSteps = []step{
 	{named: "`Shared`", files: "integration/samples/staging.go", old: "solotick.Loop[string]{", new: "solotick.Loop[string]{Shared: true,"},
 	{named: "`shared`", files: "examples/python/staging.py", old: "run.items(", new: "run.items(shared=True, "},
 	{named: "--tick-event", files: "terminal.json", old: `"--tick-event",`},
-	{named: "LastQueued", files: "documents.json", old: `"Pending"`, new: `"LastQueued"`},
-	{named: "PauseInEffect", files: "documents.json", old: `"Rests"`, new: `"PauseInEffect"`},
+	{named: "packages `control`", files: "documents.json", old: `"Pending"`, new: `"LastQueued"`},
+	{named: "packages `control`", files: "documents.json", old: `"Rests"`, new: `"PauseInEffect"`},
 	{named: "alertEmail", files: "internal/dev/starter/template/infra.go.tmpl", old: `alertEmail = ""`, new: `alertEmail = "you@example.com"`},
 	{
 		named: "with the ID `Alarms`", files: "docs/deploy.md", old: "cdk.NewDeployment(stack, &cdk.DeploymentProps{",
