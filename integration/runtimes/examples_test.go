@@ -74,7 +74,7 @@ func TestImageEntryPointRunsOncePerTick(t *testing.T) {
 func TestOSOnlyBootstrapRunsOncePerTick(t *testing.T) {
 	t.Parallel()
 	script := exampleFile(t, "os-only/function/bootstrap")
-	checkOncePerTick(t, "os-only", lambda.Function{Bootstrap: "/bin/sh", Args: []string{"-c", script}, Env: map[string]string{}}, `"reported"`)
+	checkOncePerTick(t, "os-only/function", lambda.Function{Bootstrap: "/bin/sh", Args: []string{"-c", script}, Env: map[string]string{}}, `"reported"`)
 }
 
 func TestOSOnlyExampleRunsLocally(t *testing.T) {

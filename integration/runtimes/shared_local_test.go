@@ -188,8 +188,8 @@ Resources:
 	p.expect("solotick invoke ReportFunction --schema template.yaml", true, `"v1 true aws.scheduler`, "observer cannot find this function")
 	p.expect("solotick invoke Job --schema template.yaml", true, "batch 7 at 02:17", `"outcome":"completed"`,
 		`runs fail: .*set SOLOTICK_SPEC to .*"finishWithin": "1h"`, "runs fail: the event has no tick", "solotick:continue")
-	p.expect(`sed 's/"export"}/"export", "finishWithin": "2h"}/' template.yaml >other.yaml && solotick invoke Job --schema other.yaml`, true,
-		"batch 7", "runs fail: conflicting settings")
+	p.shell(`sed 's/"export"}/"export", "finishWithin": "2h"}/' template.yaml >other.yaml`, true)
+	p.expect("solotick invoke Job --schema other.yaml", true, "batch 7", "runs fail: conflicting settings")
 }
 
 func TestAdoptedFunctionsFinishPartitions(t *testing.T) {
