@@ -5,19 +5,16 @@ import (
 	"context"
 	"errors"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
-
-	"github.com/solotick/solotick/internal/contract/installation"
 )
 
 // ErrNoObserver means that the observer's function does not exist.
 var ErrNoObserver = errors.New("the installation has no observer")
 
-// ObserverVariables returns the environment variables of the installation's observer.
-func ObserverVariables(ctx context.Context, cfg aws.Config) (map[string]string, error) {
-	out, err := lambda.NewFromConfig(cfg).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(installation.Observer)})
+// ObserverVariables returns the environment variables of the observer with the given function name.
+func ObserverVariables(ctx context.Context, client lambda.GetFunctionConfigurationAPIClient, name string) (map[string]string, error) {
+	out, err := client.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &name})
 	if _, missing := errors.AsType[*types.ResourceNotFoundException](err); missing {
 		return nil, ErrNoObserver
 	}

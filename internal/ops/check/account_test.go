@@ -304,7 +304,7 @@ func (a *account) GetFunctionConfiguration(_ context.Context, in *lambda.GetFunc
 	if f := a.functions[name]; f != nil {
 		return f, a.allowed("GetFunctionConfiguration")
 	}
-	return nil, apiError("ResourceNotFoundException")
+	return nil, &lambdatypes.ResourceNotFoundException{Message: aws.String("injected error")}
 }
 
 func (a *account) GetFunctionEventInvokeConfig(_ context.Context, in *lambda.GetFunctionEventInvokeConfigInput, _ ...func(*lambda.Options)) (*lambda.GetFunctionEventInvokeConfigOutput, error) {

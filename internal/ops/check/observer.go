@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/solotick/solotick/internal/contract/installation"
 	"github.com/solotick/solotick/internal/monitor/discovery"
@@ -12,7 +13,7 @@ import (
 
 // findObserver returns [discovery.ErrNoObserver] if the installation has no observer.
 func findObserver(ctx context.Context, cfg aws.Config) error {
-	_, err := discovery.ObserverVariables(ctx, cfg)
+	_, err := discovery.ObserverVariables(ctx, lambda.NewFromConfig(cfg), installation.Observer)
 	return err
 }
 

@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,11 +12,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	metrictypes "github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/discovery"
 )
 
 // topicTimeout limits the requests about topics, because the caller's VPC may have no route to SNS.
@@ -68,7 +69,7 @@ func (s *Stack) inspectTopics(ctx context.Context, alarms []metrictypes.MetricAl
 
 	senders, err := s.destinations(ctx, alarms)
 	if err != nil {
-		notes = append(notes, "the observer's topic was not checked, which needs lambda:GetFunctionConfiguration on the observer ("+causeOf(err)+")")
+		notes = append(notes, "the observer's topic was not checked, "+whyObserverUnread(err))
 	}
 	distinct := slices.Concat(senders...)
 	slices.Sort(distinct)
@@ -118,14 +119,23 @@ func (s *Stack) destinations(ctx context.Context, alarms []metrictypes.MetricAla
 		return bySender, nil
 	}
 
-	out, err := s.AWS.Lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &observer})
+	variables, err := discovery.ObserverVariables(ctx, s.AWS.Lambda, observer)
 	if err != nil {
 		return bySender, err
 	}
-	if out.Environment != nil {
-		bySender = append(bySender, []string{out.Environment.Variables[installation.TopicVariable]})
+	return append(bySender, []string{variables[installation.TopicVariable]}), nil
+}
+
+// whyObserverUnread ends the note about an error from [discovery.ObserverVariables].
+func whyObserverUnread(err error) string {
+	switch {
+	case errors.Is(err, discovery.ErrNoObserver):
+		return "because the observer does not exist"
+	case isDenied(err):
+		return "which needs lambda:GetFunctionConfiguration on the observer (" + causeOf(err) + ")"
+	default:
+		return "because the observer is unreadable (" + causeOf(err) + ")"
 	}
-	return bySender, nil
 }
 
 // readTopic returns why a topic is silent. It lists the subscriptions, because the counts in the

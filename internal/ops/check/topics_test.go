@@ -156,6 +156,30 @@ func TestAlertsNeedSubscriberOnObserverTopic(t *testing.T) {
 	}
 }
 
+func TestUnreadableObserverGetsNote(t *testing.T) {
+	encrypted := &lambdatypes.EnvironmentResponse{Error: &lambdatypes.EnvironmentError{ErrorCode: aws.String("KMSAccessDeniedException")}}
+	for name, test := range map[string]struct {
+		observer *lambda.GetFunctionConfigurationOutput
+		denied   bool
+		want     string
+	}{
+		"encrypted variables": {observer: &lambda.GetFunctionConfigurationOutput{Environment: encrypted}, want: "encrypted"},
+		"access denied":       {observer: &lambda.GetFunctionConfigurationOutput{}, denied: true, want: "lambda:GetFunctionConfiguration"},
+		"deleted observer":    {want: "does not exist"},
+	} {
+		inAccount(t, name, func(a *account) {
+			a.functions["shop-observer"] = test.observer
+			s := a.readStack(a.services())
+			s.Manifest.Alerts = "shop-observer"
+			a.deny["GetFunctionConfiguration"] = test.denied
+
+			if f := a.wantSilent(s, nil); !strings.Contains(f.Seen, test.want) {
+				a.Errorf("got %q, want a note with %q", f.Seen, test.want)
+			}
+		})
+	}
+}
+
 func TestStackWithoutAlarmsFails(t *testing.T) {
 	for allowed, want := range map[bool]string{false: Broken, true: NotTried} {
 		inAccount(t, want, func(a *account) {
