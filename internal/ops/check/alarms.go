@@ -26,11 +26,13 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	case len(all) == 0:
 		return broken("alarms that watch the observer", "none: restore them, add cdk.NewMonitoring, or pass --allow-silent-alarms")
 	case s.AllowSilentAlarms:
-		return s.evaluateAlarms(all)
+		return s.evaluateAlarms(all, nil)
 	}
 
-	notes := s.inspectTopics(ctx, all)
-	f := s.evaluateAlarms(all)
+	silent, notes := s.inspectTopics(ctx, all)
+	s.silentTopics = silent
+
+	f := s.evaluateAlarms(all, silent)
 	for _, note := range notes {
 		f = f.withNote(note)
 	}
@@ -39,7 +41,7 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 
 // evaluateAlarms verifies that the alarms have data and actions. A firing alarm passes, except for
 // the observer alarm: without the observer, jobs can fail without an alert.
-func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm) Finding {
+func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm, silentTopics map[string]topicFault) Finding {
 	var withoutData, off, firing []string
 	for _, a := range all {
 		name := aws.ToString(a.AlarmName)
@@ -64,8 +66,8 @@ func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm) Finding {
 	if len(off) > 0 {
 		d.add("every alarm to have an action", "no enabled action for "+strings.Join(off, " and "))
 	}
-	if len(s.silentTopics) > 0 {
-		d.add("every alert and alarm to reach a subscriber", s.describeSilentTopics())
+	if len(silentTopics) > 0 {
+		d.add("every alert and alarm to reach a subscriber", describeSilentTopics(silentTopics))
 	}
 
 	verified := "has an action"

@@ -34,8 +34,8 @@ const (
 )
 
 // describeSilentTopics names the silent topics for a finding.
-func (s *Stack) describeSilentTopics() string {
-	topics := slices.Sorted(maps.Keys(s.silentTopics))
+func describeSilentTopics(silent map[string]topicFault) string {
+	topics := slices.Sorted(maps.Keys(silent))
 	return "nobody on " + strings.Join(topics, " or ") + "; if you page through EventBridge, pass --allow-silent-alarms"
 }
 
@@ -61,9 +61,9 @@ func (s *Stack) TopicRemedies(awsCommand func(words ...string) string) (remedies
 	return remedies
 }
 
-// inspectTopics sets s.silentTopics, and returns notes for the finding. It omits a silent topic
+// inspectTopics returns the silent topics by ARN, and notes for the finding. It omits a silent topic
 // if each of the topic's senders has another destination that may work.
-func (s *Stack) inspectTopics(ctx context.Context, alarms []metrictypes.MetricAlarm) (notes []string) {
+func (s *Stack) inspectTopics(ctx context.Context, alarms []metrictypes.MetricAlarm) (silent map[string]topicFault, notes []string) {
 	ctx, cancel := context.WithTimeout(ctx, topicTimeout)
 	defer cancel()
 
@@ -91,17 +91,17 @@ func (s *Stack) inspectTopics(ctx context.Context, alarms []metrictypes.MetricAl
 		}
 	}
 
-	s.silentTopics = map[string]topicFault{}
+	silent = map[string]topicFault{}
 	mayWork := func(action string) bool { return faults[action] == noFault }
 	for _, actions := range senders {
 		if slices.ContainsFunc(actions, mayWork) {
 			continue
 		}
 		for _, topic := range actions {
-			s.silentTopics[topic] = faults[topic]
+			silent[topic] = faults[topic]
 		}
 	}
-	return notes
+	return silent, notes
 }
 
 // destinations returns the ARNs that each sender notifies. The observer is a separate sender, because
