@@ -10,7 +10,7 @@
 //	POST /checkpoint  apply writes and save the cursor, atomically
 //	POST /yield       leave the rest of the tick to the next run
 //	POST /count       add counts to the run's result
-//	POST /loop        start [singleton.Pages] or [singleton.Items], or answer the loop's last call
+//	POST /loop        start [singleton.Pages] or [singleton.Items], or respond to the loop's last call
 //	POST /            proxy a DynamoDB request
 //
 // A rejected commit, checkpoint or yield fails the run, unless a later request corrects it. So

@@ -76,7 +76,7 @@ func newRunInfo(run *singleton.Run) *runInfo {
 	return f
 }
 
-// info answers GET /run, given its parameter since. By default it asks for the run's start, because a
+// info serves GET /run, given its parameter since. By default it asks for the run's start, because a
 // caller would take a null since for an interval without a lower bound.
 //
 // After a failed loop, the cursor is the newest checkpoint. A retried handler would otherwise see no

@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// loopRequest is the body of POST /loop. It either starts the loop or answers a [loopCall].
+// loopRequest is the body of POST /loop. It either starts the loop or responds to a [loopCall].
 type loopRequest struct {
 	Start string // "pages" or "items"
 	// The options of "items". With Tokens, the loop calls "list_page" instead of "list".
@@ -28,7 +28,7 @@ type loopRequest struct {
 	Partitioned bool
 	Shared      bool
 
-	Step int // the call that this request answers
+	Step int // the call that this request responds to
 
 	// The result of "page". Next is null after the last page.
 	TransactItems []transactItem
@@ -40,7 +40,7 @@ type loopRequest struct {
 	Skip       *string
 	RetryAfter *float64
 
-	// Failure precedes an exception that leaves the loop. It does not answer the call.
+	// Failure precedes an exception that leaves the loop. It is not a response to the call.
 	Failure *functionFailure
 }
 
@@ -63,7 +63,7 @@ type loop struct {
 	resume func() (loopCall, bool)
 	stop   func()
 
-	step    int         // the call that awaits an answer, or 0
+	step    int         // the call that awaits a response, or 0
 	request loopRequest // the latest request
 	err     error       // the coroutine's result
 
@@ -72,7 +72,7 @@ type loop struct {
 	failed  atomic.Bool      // the client has left the loop, or the loop has returned an error
 }
 
-// askFunc sends a call to the client and returns the answer.
+// askFunc sends a call to the client and returns the response.
 type askFunc func(loopCall) (loopRequest, error)
 
 var (
@@ -135,8 +135,8 @@ func (s *activeRun) serveLoop(body []byte) (any, error) {
 	}
 }
 
-// leave records the client's exception. The exception can also follow the client's answer to the call, if
-// the answer's writes were rejected, or if the handler's own timeout interrupted the request.
+// leave records the client's exception. The exception can also follow the client's response to the call, if
+// the response's writes were rejected, or if the handler's own timeout interrupted the request.
 // It ignores any other step.
 func (l *loop) leave(in loopRequest) {
 	l.turn.Lock()
@@ -149,7 +149,7 @@ func (l *loop) leave(in loopRequest) {
 	}
 }
 
-// secondLoop answers a request to start another loop.
+// secondLoop responds to a request to start another loop.
 func (s *activeRun) secondLoop() (any, error) {
 	refusal := invalid("a run can have only one loop, and its loop has failed: do not catch the error")
 	if l := &s.loop; l.step == 0 && l.err != nil && !errors.Is(l.err, itemloop.ErrYielded) {
@@ -185,7 +185,7 @@ func (in loopRequest) waitError() error {
 func (l *loop) start(run func(askFunc) error) {
 	l.err = errLoopAbandoned
 	l.resume, l.stop = iter.Pull(func(yield func(loopCall) bool) {
-		steps := rand.IntN(1 << 30) // only keeps the leftover loop of an earlier run from answering
+		steps := rand.IntN(1 << 30) // only keeps the leftover loop of an earlier run from responding
 		l.err = run(func(call loopCall) (loopRequest, error) {
 			steps++
 			call.Step = steps
@@ -197,7 +197,7 @@ func (l *loop) start(run func(askFunc) error) {
 	})
 }
 
-// whyLeft returns the error of a call that the client never answered. It is reported only if the handler has no
+// whyLeft returns the error of a call that the client never responded to. It is reported only if the handler has no
 // error of its own.
 func (l *loop) whyLeft() error {
 	if l.failure == nil {

@@ -93,7 +93,7 @@ type Stack struct {
 	Manifest manifest.Manifest
 	AWS      Services
 	Jobs     []*InspectedJob
-	// AllowSilentAlarms accepts alerts and alarms that reach nobody. Disabled actions still fail.
+	// AllowSilentAlarms accepts alerts and alarms that reach no subscriber. Disabled actions still fail.
 	AllowSilentAlarms bool
 	// Command formats a solotick command for a finding. The default selects only the stack.
 	Command func(args ...string) string

@@ -22,7 +22,7 @@ import (
 // topicTimeout limits the requests about topics, because the caller's VPC may have no route to SNS.
 const topicTimeout = 30 * time.Second
 
-// topicFault is the reason that a topic is silent: its messages reach nobody.
+// topicFault is the reason that a topic is silent: its messages reach no subscriber.
 type topicFault int
 
 const (
@@ -36,7 +36,7 @@ const (
 // describeSilentTopics names the silent topics for a finding.
 func describeSilentTopics(silent map[string]topicFault) string {
 	topics := slices.Sorted(maps.Keys(silent))
-	return "nobody on " + strings.Join(topics, " or ") + "; if you page through EventBridge, pass --allow-silent-alarms"
+	return "no reachable subscriber on " + strings.Join(topics, " or ") + "; if you page through EventBridge, pass --allow-silent-alarms"
 }
 
 // TopicRemedies returns the cause and the remedy for each silent topic that [Stack.Run] found. The
@@ -53,10 +53,10 @@ func (s *Stack) TopicRemedies(awsCommand func(words ...string) string) (remedies
 		case unconfirmed:
 			cause = "its subscription is pending. Confirm the email that SNS sent, or subscribe again (see docs/alerts.md#add-or-restore-an-email-subscription)"
 		default:
-			cause = "it has no subscriber. Run this command with your email address, and confirm the email: " +
+			cause = "it has no subscription. Run this command with your email address, and confirm the email: " +
 				awsCommand("sns", "subscribe", "--topic-arn", topic, "--protocol", "email", "--notification-endpoint", "ADDRESS")
 		}
-		remedies = append(remedies, "the topic "+topic+" reaches nobody, because "+cause)
+		remedies = append(remedies, "the topic "+topic+" reaches no subscriber, because "+cause)
 	}
 	return remedies
 }
