@@ -19,10 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-const (
-	consumedAdvice = "use input that a run does not consume"
-	recovered      = "recovered" // the verdict of a trial that killed the job and passed
-)
+const consumedAdvice = "use input that a run does not consume"
 
 var (
 	errBaselineFailed = errors.New("the tick does not complete even without a crash")
@@ -92,17 +89,17 @@ func Crashes(ctx context.Context, o Options, confirm func(question string) error
 			return false, err
 		}
 
-		verdict, passed := o.verdict(want, got, point)
-		if !passed && hasWrites && point.checkpoint > 0 {
-			verdict, passed, err = o.confirmFailure(ctx, input, want, verdict)
+		v := o.verdict(want, got, point)
+		if v.result == trialFailed && hasWrites && point.checkpoint > 0 {
+			v, err = o.confirmFailure(ctx, input, want, v)
 			if err != nil {
 				return false, err
 			}
 		}
 
-		fmt.Fprintf(o.Response, "killed after %s: %s\n", point.name, verdict)
-		ok = ok && passed
-		if verdict == recovered {
+		fmt.Fprintf(o.Response, "killed after %s: %s\n", point.name, v.text)
+		ok = ok && v.result != trialFailed
+		if v.result == trialRecovered {
 			tested++
 		}
 	}
@@ -164,8 +161,23 @@ func (o Options) runWithoutCrash(ctx context.Context, input []byte) (trial, erro
 	return w, errors.Join(fmt.Errorf("%w (Retries is %d, FinishWithin is %s)", errBaselineFailed, spec.Retries, spec.FinishWithin), o.printResponse(w.last))
 }
 
-// verdict describes the result of a trial with a crash point.
-func (o Options) verdict(want baseline, got trial, point crashPoint) (text string, passed bool) {
+// trialResult classifies a trial with a crash point.
+type trialResult int
+
+const (
+	trialFailed    trialResult = iota
+	trialUntested              // the trial shows nothing about a crash
+	trialRecovered             // the job was killed, and left the right data
+)
+
+// verdict is the result of a trial, with its description for the user.
+type verdict struct {
+	result trialResult
+	text   string
+}
+
+// verdict compares a trial that has a crash point with the baseline.
+func (o Options) verdict(want baseline, got trial, point crashPoint) verdict {
 	const (
 		endedEarlier = "not tested, because the run ended earlier"
 		emptiedQueue = ", as if another run had emptied a queue: " + consumedAdvice
@@ -173,37 +185,37 @@ func (o Options) verdict(want baseline, got trial, point crashPoint) (text strin
 
 	missedCheckpoint := point.checkpoint > 0 && !got.killed
 	if missedCheckpoint && len(want.writes) > 0 { // earlier trials may have emptied a queue, so the data can differ
-		return endedEarlier + emptiedQueue, true
+		return verdict{trialUntested, endedEarlier + emptiedQueue}
 	}
 
 	if !o.completed(got.last) {
-		return "the next run did not complete: " + show.CleanJSON(bytes.TrimSpace(got.last.Payload)), false
+		return verdict{trialFailed, "the next run did not complete: " + show.CleanJSON(bytes.TrimSpace(got.last.Payload))}
 	}
 
 	diff := want.difference(want.tables, got.tables)
 	switch {
 	case !got.killed && diff != "":
-		return endedEarlier + " and left different data" + emptiedQueue, false
+		return verdict{trialFailed, endedEarlier + " and left different data" + emptiedQueue}
 	case !got.killed:
-		return endedEarlier + emptiedQueue, true
+		return verdict{trialUntested, endedEarlier + emptiedQueue}
 	case diff != "":
-		return "wrong data after recovery: " + show.Clean(diff), false
+		return verdict{trialFailed, "wrong data after recovery: " + show.Clean(diff)}
 	}
-	return recovered, true
+	return verdict{trialRecovered, "recovered"}
 }
 
 // confirmFailure repeats a failed trial without its crash. If the result still differs from the baseline, the crash
 // was not the cause: the checkpoint trials come last, so earlier trials may have emptied the job's queue.
-func (o Options) confirmFailure(ctx context.Context, input []byte, want baseline, failure string) (text string, passed bool, err error) {
+func (o Options) confirmFailure(ctx context.Context, input []byte, want baseline, failure verdict) (verdict, error) {
 	control, err := o.crashAfter(ctx, crashPoint{}, input)
 	if err != nil {
-		return "", false, err
+		return verdict{}, err
 	}
 
 	if o.completed(control.last) && want.difference(want.tables, control.tables) == "" {
-		return failure, false, nil
+		return failure, nil
 	}
-	return "not tested, because a run without a crash now has a different result too: " + consumedAdvice, true, nil
+	return verdict{trialUntested, "not tested, because a run without a crash now has a different result too: " + consumedAdvice}, nil
 }
 
 // question asks whether a job without writes may run again for its trials.

@@ -168,14 +168,14 @@ func TestVerdictOnUnreachedCrashPoint(t *testing.T) {
 		point  crashPoint
 		tables contents
 		text   string
-		passed bool
+		result trialResult
 	}{
-		{crashPoint{checkpoint: 2}, nil, "not tested", true},
-		{crashPoint{write: 1}, rows, "not tested", true},
-		{crashPoint{write: 1}, nil, consumedAdvice, false},
+		{crashPoint{checkpoint: 2}, nil, "not tested", trialUntested},
+		{crashPoint{write: 1}, rows, "not tested", trialUntested},
+		{crashPoint{write: 1}, nil, consumedAdvice, trialFailed},
 	} {
-		if text, passed := o.verdict(want, trial{tables: c.tables}, c.point); !strings.Contains(text, c.text) || passed != c.passed {
-			t.Errorf("%+v: got %q, %v", c, text, passed)
+		if got := o.verdict(want, trial{tables: c.tables}, c.point); !strings.Contains(got.text, c.text) || got.result != c.result {
+			t.Errorf("%+v: got %+v", c, got)
 		}
 	}
 }
