@@ -12,14 +12,14 @@ import (
 	"github.com/solotick/solotick/internal/base/lockitem"
 )
 
-// Expressions for lock writes. All attributes use aliases because names such as owner, at and
-// until are reserved words. Extensions cannot use the prefixes "#lk" and ":lk".
+// Expressions for lock writes. All attributes use aliases because names such as owner and at
+// are reserved words. Extensions cannot use the prefixes "#lk" and ":lk".
 const (
 	setAcquire = "#lkt = :lkt, #lko = :lko, #lkv = :lkv, #lkl = :lkl, #lka = :lka"
 	setToken   = "#lkf = if_not_exists(#lkf, :lkb) + :lk1"
 	setRenew   = "#lkv = :lkv, #lka = :lka"
 
-	removeHolder = "#lko, #lkl, #lkh, #lka, #lku"
+	removeHolder = "#lko, #lkl, #lkh, #lka"
 
 	// Conditions for an acquire. ifLock requires that the item is missing, or is a lock whose
 	// token can be incremented without overflow.
@@ -92,7 +92,6 @@ func (t *LockTable) expression(k writeKind) *expression {
 		used, set bool
 	}{
 		{"#lkh", k.verb == lockhook.VerbAcquire, k.labeled},
-		{"#lku", k.verb == lockhook.VerbAcquire, false},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
 		// Without an extension, remove any lockitem.AttrRun that an earlier holder left.
 		{"#lkr", k.verb != lockhook.VerbRenew && !k.extended, false},
@@ -116,7 +115,6 @@ func (t *LockTable) expression(k writeKind) *expression {
 		{"#lka", lockitem.AttrAt},
 		{"#lkf", lockitem.AttrFence},
 		{"#lkh", lockitem.AttrHolder},
-		{"#lku", lockitem.AttrUntil},
 		{"#lkr", lockitem.AttrRun},
 		{"#lke", t.cfg.ttl},
 	} {

@@ -38,7 +38,8 @@ func TestStoredFormatOfLock(t *testing.T) {
 	})
 }
 
-// Releases up to 23 could store the time by which the holder would have exited.
+// Releases up to 23 could store the time by which the holder would have exited. The attribute can stay
+// after a takeover, because those releases use it only if it names the lock's current owner.
 func TestStoredFormatOfUntil(t *testing.T) {
 	inWorld(t, func(w *world) {
 		until := stored.Item{"until": stored.Item{"owner": "peer", "ms": 1000}}
@@ -53,9 +54,7 @@ func TestStoredFormatOfUntil(t *testing.T) {
 		if l.Token() != 8 {
 			w.t.Errorf("got token %d, want 8", l.Token())
 		}
-		if w.item()["until"] != nil {
-			w.t.Error("the takeover did not remove the until attribute")
-		}
+		stored.Equal(t, lockkit.Item{"until": w.item()["until"]}, until)
 	})
 }
 

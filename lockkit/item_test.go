@@ -36,7 +36,7 @@ func TestAcquirePreservesUnrelatedAttributes(t *testing.T) {
 			item[name] = n("5")
 		}
 		m := &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s("older")}}
-		for _, name := range []string{"cursor", "stop", "paused", "prev", "at", "until", "run"} {
+		for _, name := range []string{"cursor", "stop", "paused", "prev", "at", "run"} {
 			item[name] = m
 		}
 		item["holder"], item["note"] = s("pod-9"), s("mine")

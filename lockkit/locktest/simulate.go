@@ -46,7 +46,6 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	} else {
 		w.set(lockitem.AttrHolder, attribute.String(label))
 	}
-	w.drop(lockitem.AttrUntil)
 	w.drop(lockitem.AttrRun)
 
 	attributes, err := w.send(ctx, client, table, name)
@@ -73,7 +72,7 @@ func SimulateRelease(ctx context.Context, client *dynamodb.Client, table, name s
 	w.set(lockitem.AttrType, attribute.String("LOCK"))
 	w.assign(lockitem.AttrFence, "if_not_exists(#"+lockitem.AttrFence+", :base)")
 	w.values[":base"] = attribute.Number(time.Now().UnixMilli())
-	for _, name := range []string{lockitem.AttrOwner, lockitem.AttrLease, lockitem.AttrHolder, lockitem.AttrAt, lockitem.AttrUntil, lockitem.AttrRun} {
+	for _, name := range []string{lockitem.AttrOwner, lockitem.AttrLease, lockitem.AttrHolder, lockitem.AttrAt, lockitem.AttrRun} {
 		w.drop(name)
 	}
 	if _, err := w.send(ctx, client, table, name); err != nil {

@@ -27,7 +27,7 @@ const (
 	AttrHolder  = "holder"  // S, optional label; absent while free
 
 	AttrAt    = "at"    // M {owner S, ms N}, when the holder sent its newest write
-	AttrUntil = "until" // M, stored by releases up to 23; ignored, and removed by an acquire or release
+	AttrUntil = "until" // M, stored by releases up to 23; ignored
 
 	AttrRun     = "run"     // M, record of the run that holds the lock
 	AttrPrev    = "prev"    // M, record of the previous run

@@ -191,7 +191,7 @@ func TestReleaseFreesLockAndFencesHolder(t *testing.T) {
 		if now.Held() || now.Token != was.Token+1 || now.Run != nil || *now.Prev != want || now.Holder != "" || now.Lease != 0 || !now.Renewed.IsZero() {
 			t.Errorf("%+v, prev %+v, want %+v", now, now.Prev, want)
 		}
-		if it := w.item(); !reflect.DeepEqual(it["rvn"], before["rvn"]) || it["at"] != nil || it["until"] != nil {
+		if it := w.item(); !reflect.DeepEqual(it["rvn"], before["rvn"]) || it["at"] != nil {
 			t.Errorf("item %v", it)
 		}
 		// The holder is alive. Its next renewal fails, and it must not mistake the release record

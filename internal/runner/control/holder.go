@@ -91,11 +91,11 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 
 	r, err := c.send(ctx, seen.Job, "release", wire.Update{
 		// Keep the record version: contenders would treat a new version as a heartbeat.
-		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #until, #run",
+		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #run",
 		Condition:  "#type = :lock AND #owner = :owner AND #fence = :token AND #version = :version",
 		Names: map[string]string{
 			"#type": lockitem.AttrType, "#owner": lockitem.AttrOwner, "#fence": lockitem.AttrFence, "#lease": lockitem.AttrLease,
-			"#version": lockitem.AttrVersion, "#holder": lockitem.AttrHolder, "#at": lockitem.AttrAt, "#until": lockitem.AttrUntil, "#run": lockitem.AttrRun, "#prev": lockitem.AttrPrev,
+			"#version": lockitem.AttrVersion, "#holder": lockitem.AttrHolder, "#at": lockitem.AttrAt, "#run": lockitem.AttrRun, "#prev": lockitem.AttrPrev,
 		},
 		Values: lockkit.Item{
 			":lock": attribute.String("LOCK"), ":owner": attribute.String(seen.Owner), ":token": attribute.Number(seen.Token),

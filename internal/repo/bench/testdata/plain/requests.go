@@ -76,11 +76,11 @@ func (r *run) acquire(ctx context.Context) error {
 		TableName: new("solotick"),
 		Key:       r.key(),
 		UpdateExpression: new("SET #lkt = :lkt, #lko = :lko, #lkv = :lkv, #lkl = :lkl, #lka = :lka, #lkf = if_not_exists(#lkf, :lkb) + :lk1, " +
-			"#lkh = :lkh, #run = :run, #prev = if_not_exists(#run, if_not_exists(#prev, :none)) REMOVE #lku, #stop"),
+			"#lkh = :lkh, #run = :run, #prev = if_not_exists(#run, if_not_exists(#prev, :none)) REMOVE #stop"),
 		ConditionExpression: new("(attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND attribute_not_exists(#lko)) AND " +
 			"((attribute_not_exists(#tick) OR #tick < :tick) AND (attribute_not_exists(#paused) OR #paused.#until <= :now))"),
 		ExpressionAttributeNames: map[string]string{
-			"#lka": "at", "#lkf": "fence", "#lkh": "holder", "#lkl": "leaseMs", "#lko": "owner", "#lkp": "pk", "#lkt": "_type", "#lku": "until",
+			"#lka": "at", "#lkf": "fence", "#lkh": "holder", "#lkl": "leaseMs", "#lko": "owner", "#lkp": "pk", "#lkt": "_type",
 			"#lkv": "rvn", "#paused": "paused", "#prev": "prev", "#run": "run", "#stop": "stop", "#tick": "tick", "#until": "until",
 		},
 		ExpressionAttributeValues: item{
@@ -136,10 +136,10 @@ func (r *run) release(ctx context.Context) error {
 	_, err := r.db.UpdateItem(ctx, &dynamodb.UpdateItemInput{
 		TableName:           new("solotick"),
 		Key:                 r.key(),
-		UpdateExpression:    new("SET #prev = :prev REMOVE #lko, #lkl, #lkh, #lka, #lku, #run"),
+		UpdateExpression:    new("SET #prev = :prev REMOVE #lko, #lkl, #lkh, #lka, #run"),
 		ConditionExpression: new("#lko = :lko AND #lkf = :lkf AND #lkv IN (:lkc00)"),
 		ExpressionAttributeNames: map[string]string{
-			"#lka": "at", "#lkf": "fence", "#lkh": "holder", "#lkl": "leaseMs", "#lko": "owner", "#lku": "until", "#lkv": "rvn", "#prev": "prev", "#run": "run",
+			"#lka": "at", "#lkf": "fence", "#lkh": "holder", "#lkl": "leaseMs", "#lko": "owner", "#lkv": "rvn", "#prev": "prev", "#run": "run",
 		},
 		ExpressionAttributeValues: item{
 			":lkc00": text(r.committed), ":lkf": number(r.token), ":lko": text(r.owner),
