@@ -55,14 +55,6 @@ func TestDefaultDotEnv(t *testing.T) {
 	if err != nil || in.env["SHOP_URL"] != "http://127.0.0.1:1" || in.env["TOKEN"] != "a" || in.env["SENDER"] != "flag" || len(in.env) != 3 || in.dotEnvNote(".env", []Function{{Env: in.env}}) != "Loaded 1 variable from .env." {
 		t.Errorf("%+v, %v", in, err)
 	}
-	write(t, root, map[string]string{".env": "TOKEN=a\nBIG=" + strings.Repeat("x", 4096)})
-	if in, err = o.readInput(newFileCache()); err != nil {
-		t.Fatal(err)
-	}
-	env, _ := in.variables(parseDescription(t, jobJSON("job", variable("TOKEN", "text", "the token"))), new(missingVariables))
-	if len(env) != 3 || env["TOKEN"] != "a" {
-		t.Errorf("environment with an oversized .env = %v", env)
-	}
 	for _, line := range []string{"TOKEN", "TOKEN: 1", "TOKEN=made$$up", "set -a"} {
 		write(t, root, map[string]string{".env": "SHOP_URL=http://mine\n" + line})
 		if _, err := o.readInput(newFileCache()); err == nil || !strings.Contains(err.Error(), ".env: line 2:") {
@@ -77,35 +69,39 @@ func TestDefaultDotEnv(t *testing.T) {
 	}
 }
 
-func TestLargeDotEnvNamesDroppedVariables(t *testing.T) {
-	dotEnv := "TOKEN=secret\nLIMIT=5\nSMALL=secret\nBIG=" + strings.Repeat("x", maxEnv)
+// A project's .env file also serves other programs, so only a part of it would be deployed with a job.
+func TestLargeDotEnvLosesNoVariable(t *testing.T) {
 	root := module(t, map[string]string{
-		".env":           dotEnv,
 		"report/main.go": mainSource("", jobJSON("report", variable("TOKEN", "text", "the token"))),
 		"template.yaml": `
 Resources:
   Report:
     Type: AWS::Lambda::Function
-    Properties: {Description: singleton job report, Environment: {Variables: {LIMIT: 10}}}
+    Properties: {Description: singleton job report, Environment: {Variables: {LIMIT: 10, SHOP_URL: "https://shop.test"}}}
 `,
 	})
+	loadWith := func(name string, size int, flags ...string) (*Project, error) {
+		write(t, root, map[string]string{".env": "TOKEN=a\nSHOP_URL=b\nDRY_RUN=true\n" + name + "=" + strings.Repeat("x", size)})
+		return load(t, Options{DotEnv: ".env", Schemas: []string{"template.yaml"}, Env: flags})
+	}
 
-	p, err := load(t, Options{DotEnv: ".env", Schemas: []string{"template.yaml"}})
-	if err != nil {
-		t.Fatal(err)
+	for _, size := range []int{1, 3500, 100_000} {
+		p, err := loadWith("OTHER", size)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := map[string]string{"TOKEN": "a", "SHOP_URL": "b", "LIMIT": "10", "DRY_RUN": "true", "OTHER": strings.Repeat("x", size)}
+		if got := p.Functions[0].Env; !maps.Equal(got, want) {
+			t.Errorf("%d bytes: got the variables %.20q, want %.20q", size, got, want)
+		}
 	}
-	if got, want := p.Functions[0].Env, map[string]string{"TOKEN": "secret", "LIMIT": "5"}; !maps.Equal(got, want) {
-		t.Errorf("got the variables %v, want %v", got, want)
-	}
-	golden.Text(t, p.DotEnvNote, "summary")
-	golden.Text(t, strings.Join(p.Notes, "\n"), "notes")
 
-	write(t, root, map[string]string{".env": dotEnv + "\nADDED=secret"})
-	change, err := p.Rebuild(t.Context())
-	if err != nil {
-		t.Fatal(err)
+	_, err := loadWith("OTHER", 1, "FLAG="+strings.Repeat("x", 4096))
+	golden.Error(t, err, "large flag")
+	for name, size := range map[string]int{"TOKEN": 4096, "LIMIT": 4096, "SHOP_URL": 4096, "OTHER": 128 << 10} {
+		_, err := loadWith(name, size)
+		golden.Error(t, err, name)
 	}
-	golden.Text(t, strings.Join(change.Notes, "\n"), "notes after an edit")
 }
 
 func TestParseVariable(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/internal/contract/describe"
-	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
 // assignVariables sets each program's environment and returns the programs that have all
@@ -26,12 +25,11 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 			}
 			continue
 		}
-		if err := checkSize(env, l.input.schema.Jobs[p.description.Job.Name].Adoption); err != nil {
+		if err := l.input.checkSize(p.description, env); err != nil {
 			oversized = append(oversized, fmt.Errorf("%s: %w", p.name, err))
 			continue
 		}
 
-		p.dropped = l.input.droppedFrom(env)
 		p.function = Function{Spec: p.description.Job, About: p.about, Bootstrap: cmp.Or(p.installed, p.built), Env: env, Runtime: p.runtime, NonJob: p.nonJob}
 		switch d := p.deployment; {
 		case d != nil && d.adopted != nil:
@@ -46,20 +44,38 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 	return complete, errors.Join(append(oversized, withNotes(missing.err(l.DotEnv, l.input.schema.Names()), notes))...)
 }
 
-// checkSize applies Lambda's limit to the user's variables, including the wrapper's settings in
-// an optional template. The variables that solotick adds for local runs do not count.
-func checkSize(env map[string]string, a *schema.Adoption) error {
+// checkSize applies Lambda's limit to the variables that would be deployed, including the wrapper's
+// settings in an optional template. The variables that solotick adds for local runs do not count. Neither
+// does the rest of .env, which also serves other programs, but which the handler may read.
+func (in *input) checkSize(p *describe.Program, env map[string]string) error {
 	const limit = 4096
-	all := map[string]string{}
-	if a != nil {
-		maps.Copy(all, a.Variables)
-		maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
+	deployed := map[string]string{}
+	if a := in.schema.Jobs[p.Job.Name].Adoption; a != nil {
+		maps.Copy(deployed, a.Variables)
+		maps.DeleteFunc(deployed, func(_, value string) bool { return value == "" })
 	}
-	maps.Copy(all, env)
-	if size := sizeOf(all); size > limit {
+
+	for name, value := range env {
+		if !in.fromDotEnv[name] || in.isDeclared(p, name) {
+			deployed[name] = value
+		}
+	}
+
+	if size := sizeOf(deployed); size > limit {
 		return fmt.Errorf("invalid environment variables: total size of %d bytes exceeds the limit of %d; store large values elsewhere", size, limit)
 	}
 	return nil
+}
+
+// isDeclared reports whether a job's code or template names a variable.
+func (in *input) isDeclared(p *describe.Program, name string) bool {
+	j := in.schema.Jobs[p.Job.Name]
+	for _, from := range []map[string]string{in.schema.Variables, j.Tables, j.Settings, j.Others} {
+		if _, has := from[name]; has {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.Variables, func(v describe.Variable) bool { return v.Name == name })
 }
 
 // variables builds a job's environment. The user's values override the template's. An unset
@@ -86,7 +102,6 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 		if j.Others[name] != "" && !wanted[name] && (!set || in.fromDotEnv[name]) {
 			all = append(all, describe.Variable{Name: name, Kind: describe.Text})
 		}
-		wanted[name] = true
 	}
 
 	for _, v := range all {
@@ -100,43 +115,7 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 		}
 	}
 
-	if sizeOf(env) > maxEnv { // a project-wide .env file can exceed the limit
-		maps.DeleteFunc(env, func(name, _ string) bool {
-			_, isSetting := j.Settings[name]
-			used := wanted[name] || isSetting || j.Tables[name] != "" || in.schema.Variables[name] != ""
-			return in.fromDotEnv[name] && !used
-		})
-	}
 	return env, complete
-}
-
-// maxEnv is the size in bytes above which a job gets only the variables from .env that it is
-// known to use.
-const maxEnv = 3 << 10
-
-// droppedFrom returns the variables of .env that a job's environment lacks; see [maxEnv].
-func (in *input) droppedFrom(env map[string]string) (names []string) {
-	for _, name := range slices.Sorted(maps.Keys(in.fromDotEnv)) {
-		if _, passed := env[name]; !passed {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// droppedNotes warns about the variables of an environment file that a program does not get.
-func (p *program) droppedNotes(file string) []string {
-	const maxNames = 100
-	if len(p.dropped) == 0 {
-		return nil
-	}
-
-	names := strings.Join(p.dropped[:min(len(p.dropped), maxNames)], ", ")
-	if more := len(p.dropped) - maxNames; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
-	return []string{fmt.Sprintf("%s: warning: its variables exceed %d KB, so these variables from %s are dropped: %s; pass the required variables with --env or --env-file",
-		p.function.Name(), maxEnv>>10, file, names)}
 }
 
 func sizeOf(env map[string]string) (size int) {
