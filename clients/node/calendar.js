@@ -4,6 +4,7 @@
 // milliseconds. UTC has no clock changes, so every such time exists once.
 "use strict";
 
+const { withoutCommit } = require("./commit.js");
 const { askForStart, startOf } = require("./start.js");
 const { show } = require("./writes.js");
 
@@ -24,6 +25,7 @@ const hour = 3600 * second;
 const day = 24 * hour;
 const week = 7 * day;
 
+const earlyCommit = "commit inside each would lose the later periods: write with your own DynamoDB client";
 const maxPeriods = 100_000; // in one run
 const allowance = day; // after its first period, a job without progress counts as new for this long
 const maxOffset = day; // exceeds every zone's distance from UTC
@@ -70,6 +72,8 @@ class Calendar {
    * This is a Run.items loop, so handle may throw Skip or RetryAfter, and must not start another loop.
    * It fails in a main handler with several partitions. To loop over rows or partitions, use ended.
    *
+   * commit completes the whole tick. If later periods remain, it therefore fails inside handle, and so does that period.
+   *
    * An item's key is the period's key. In the final step, it has the prefix "final/".
    * @param {Run} run
    * @param {(period: Period) => unknown} handle
@@ -79,6 +83,9 @@ class Calendar {
     /** @param {Period} period */
     const key = (period) => (run.final ? `final/${period.key}` : period.key); // both steps share the tick's list of skipped keys
 
+    /** @type {Period | undefined} */
+    let last;
+
     return run.items({
       // Validation is part of the loop, so that it fails the run even if the handler catches the error.
       list: (after) => {
@@ -86,11 +93,14 @@ class Calendar {
           throw new RangeError(`cannot use each with ${run.partitions} partitions, because only one would get each period: ` +
             "use ended, and loop over the partition's rows");
         }
-        return [this.ended(run).filter((period) => key(period) > after), false];
+        const periods = this.ended(run).filter((period) => key(period) > after);
+        last = periods.at(-1);
+        return [periods, false];
       },
       key,
       shared: true, // list rejects partitions with a better error
-      handle: (period) => handle(period),
+      // In the last period, a commit loses nothing, and a retry would repeat the period's other effects.
+      handle: (period) => (period === last ? handle(period) : withoutCommit(run, earlyCommit, () => handle(period))),
     });
   }
 

@@ -190,3 +190,24 @@ Resources:
 		j.must(api.Check(story.Through("2025-04-06"), 1))
 	})
 }
+
+// A commit in the first of four periods would complete the tick, so no run would send the other reports.
+func TestDailyRecipeLosesNoDayAfterEarlyCommit(t *testing.T) {
+	t.Parallel()
+	forEachClient(t, func(j *clientJob) {
+		j.useRecipe()
+		api, url := j.startReports()
+		story := periods.Days()[0]
+		env := []string{url, "FIRST_DAY=" + story.First}
+		const tick = "2025-04-01T02:00:00Z"
+
+		sent := j.pick(".close()", "await response.text();")
+		commit := j.pick("\n    solotick.current().commit()", "await (await current()).commit();")
+		if err := periods.Tick(j.deliverToEdited("daily", sent, sent+commit, env...), tick); err == nil {
+			j.Fatal("the run with a commit succeeded")
+		}
+
+		j.must(periods.Tick(j.deliverTo("daily", env...), tick))
+		j.must(api.Check(story.Through("2025-03-31"), 1))
+	})
+}

@@ -61,6 +61,7 @@ type Run struct {
 	counts       counts
 	readInterval atomic.Bool               // Interval has succeeded
 	firstPeriod  atomic.Pointer[time.Time] // see [Run.AskForStart]
+	commitBan    atomic.Pointer[commitBan] // see [Run.WithoutCommit]
 	warnings     warnings
 	skips        atomic.Pointer[wire.Skips] // as stored on the lock item
 	store        wire.Store
@@ -138,7 +139,31 @@ func (r *Run) Renew(ctx context.Context) error { return r.lease.Renew(ctx) }
 // In a run without a tick or a forced rerun, Commit writes the items but does not change the
 // last completed tick. In a partition, it completes only that partition.
 func (r *Run) Commit(ctx context.Context, items ...types.TransactWriteItem) error {
+	if ban := r.commitBan.Load(); ban != nil {
+		ban.violated.Store(true)
+		return ban.reason
+	}
 	return r.transactions.Commit(ctx, r.lease, items)
+}
+
+// commitBan is the state of one call of [Run.WithoutCommit].
+type commitBan struct {
+	reason   error
+	violated atomic.Bool
+}
+
+// WithoutCommit is a hook for package period. It calls f, during which [Run.Commit] writes nothing and returns
+// reason. After such a Commit, WithoutCommit also returns reason, because f may have ignored the missing writes.
+func (r *Run) WithoutCommit(reason error, f func() error) error {
+	ban := &commitBan{reason: reason}
+	r.commitBan.Store(ban)
+	defer r.commitBan.Store(nil)
+
+	err := f()
+	if ban.violated.Load() {
+		return reason
+	}
+	return err
 }
 
 // Checkpoint stores a cursor and writes the items in one transaction, so that a long job

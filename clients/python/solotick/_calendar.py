@@ -17,6 +17,7 @@ from ._run import Run
 _MAX_PERIODS = 100_000  # in one run
 _ALLOWANCE = timedelta(days=1)  # after its first period, a job without progress counts as new for this long
 _MAX_OFFSET = timedelta(days=1)  # exceeds every zone's distance from UTC
+_EARLY_COMMIT = "commit inside each would lose the later periods: write with your own DynamoDB client"
 _EXAMPLE_KEYS = {"hour": "2026-10-25T01", "day": "2026-10-25", "week": "2026-W43", "month": "2026-10", "quarter": "2026-Q4"}
 _ANY_KEY = r"(\d{4})-[WQ]?(\d\d?)(?:-(\d\d)(?:T(\d\d))?)?"
 _ZONE_NAME = r"[A-Z]\w*(/[\w+-]+)+"  # excludes abbreviations, which are ambiguous
@@ -64,10 +65,14 @@ class Calendar:
         This is a Run.items loop, so handle may raise Skip or RetryAfter, and must not start another loop.
         It fails in a main handler with several partitions. To loop over rows or partitions, use ended.
 
+        commit completes the whole tick. If later periods remain, it therefore fails inside handle, and so does that period.
+
         An item's key is the period's key. In the final step, it has the prefix "final/"."""
 
         def key(period: Period) -> str:
             return f"final/{period.key}" if run.final else period.key  # both steps share the tick's list of skipped keys
+
+        listed: list[Period] = []
 
         # Validation is part of the loop, so that it fails the run even if the handler catches the error.
         def list_after(after: str) -> tuple[list[Period], bool]:
@@ -76,9 +81,15 @@ class Calendar:
                     f"cannot use each with {run.partitions} partitions, because only one would get each period: "
                     "use ended, and loop over the partition's rows"
                 )
-            return [period for period in self.ended(run) if key(period) > after], False
+            listed[:] = [period for period in self.ended(run) if key(period) > after]
+            return listed.copy(), False
 
-        return run.items(list_after, key, lambda period, _: handle(period), shared=True)  # list_after rejects partitions with a better error
+        def handle_period(period: Period, _: str) -> object:
+            if period == listed[-1]:  # a commit loses nothing, and a retry would repeat the period's other effects
+                return handle(period)
+            return run._without_commit(_EARLY_COMMIT, lambda: handle(period))
+
+        return run.items(list_after, key, handle_period, shared=True)  # list_after rejects partitions with a better error
 
     def ended(self, run: Run) -> list[Period]:
         """Returns the periods with run.since < end <= run.tick, oldest first, and none before first.

@@ -36,8 +36,34 @@ async function checkEach(prefix, options) {
   assert.deepEqual([...run.skipped], [[`${prefix}2026-06-02`, "no data"]]);
 }
 
+// A commit before the last period would lose the later periods.
+async function checkCommit() {
+  let run = new FakeRun({ tick });
+  const commit = () => run.commit();
+  const ignore = () => commit().catch(() => {});
+  const skip = () => commit().catch(() => Promise.reject(new Skip("not stored")));
+
+  for (const handle of [commit, ignore, skip]) {
+    await assert.rejects(days.each(run, handle), /later periods/);
+    assert.equal(run.committed, false);
+    assert.equal(run.skipped.size, 0);
+
+    await run.commit(); // ends the loop early
+    assert.equal(run.committed, true);
+    run = new FakeRun({ tick });
+  }
+
+  assert.equal(await days.each(run, () => {}), true);
+  await run.commit();
+
+  run = new FakeRun({ tick });
+  await assert.rejects(days.each(run, (day) => day.key === "2026-06-03" && run.commit()), /after a commit/);
+  assert.equal(run.committed, true);
+}
+
 (async () => {
   checkCases(process.argv[2]);
+  await checkCommit();
   await checkEach("");
   await checkEach("final/", { partitions: 4, final: true });
   await assert.rejects(days.each(new FakeRun({ tick, partitions: 4 }), assert.fail), /use ended/);

@@ -3,10 +3,11 @@
 import json
 import sys
 import zoneinfo
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
-from solotick import Calendar, FakeRun, RetryAfter, Skip
+from solotick import Calendar, FakeRun, Period, RetryAfter, RunError, Skip
 
 
 def time(text):
@@ -54,6 +55,39 @@ def check_each(prefix, **options):
     assert run.skipped == {prefix + "2026-06-02": "no data"}, run.skipped
 
 
+def check_commit() -> None:
+    """A commit before the last period would lose the later periods."""
+
+    def commit(_: Period) -> None:
+        run.commit()
+
+    def ignore(day: Period) -> None:
+        with suppress(Exception):
+            commit(day)
+
+    def skip(day: Period) -> None:
+        ignore(day)
+        raise Skip("not stored")
+
+    for handle in commit, ignore, skip:
+        run = FakeRun(tick=tick)
+        assert "later periods" in error_of(days.each, run, handle)
+        assert not run.committed
+        assert not run.skipped
+
+        run.commit()  # ends the loop early
+        assert run.committed
+
+    run = FakeRun(tick=tick)
+    assert days.each(run, lambda _: None) is True
+    run.commit()
+
+    run = FakeRun(tick=tick)
+    with suppress(RunError):  # the loop cannot save its position after a commit
+        days.each(run, lambda day: day.key == "2026-06-03" and run.commit())
+    assert run.committed
+
+
 def check_without_zone_data():
     """Must run first, because Python caches the zones that it has loaded."""
     sys.modules["tzdata"] = None
@@ -67,6 +101,7 @@ def check_without_zone_data():
 
 check_without_zone_data()
 check_cases(sys.argv[1])
+check_commit()
 check_each("")
 check_each("final/", partitions=4, final=True)
 assert "use ended" in error_of(days.each, FakeRun(tick=tick, partitions=4), sys.exit)

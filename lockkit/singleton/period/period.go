@@ -42,6 +42,8 @@ const (
 	allowance = 24 * time.Hour
 )
 
+var errEarlyCommit = errors.New("period: Commit inside Each would lose the later periods: use Run.Write")
+
 // Calendar divides time into periods. All fields are required. Its methods validate them, so that an
 // invalid field fails a run and appears in the alert.
 type Calendar struct {
@@ -83,6 +85,9 @@ type Period struct {
 // A run can have only one loop, so handle must not start another. Each also fails in a main handler with
 // several partitions, because only one partition would get each period. In both cases, use Ended.
 //
+// [singleton.Run.Commit] completes the whole tick. If later periods remain, it therefore fails inside handle,
+// and so does that period. Use [singleton.Run.Write] instead.
+//
 // An item's key is the period's key. In a final handler, it has the prefix "final/".
 func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(context.Context, Period) error) error {
 	key := func(p Period) string {
@@ -92,6 +97,8 @@ func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(cont
 		return p.Key
 	}
 
+	var last Period
+
 	// Validation is part of the loop, so that it is reported even if the handler drops the error.
 	list := func(_ context.Context, after string) ([]Period, bool, error) {
 		if run.Partitions > 1 && !run.Final {
@@ -100,6 +107,9 @@ func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(cont
 		}
 
 		periods, err := c.Ended(run)
+		if len(periods) > 0 {
+			last = periods[len(periods)-1]
+		}
 		return slices.DeleteFunc(periods, func(p Period) bool { return key(p) <= after }), false, err
 	}
 
@@ -107,7 +117,12 @@ func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(cont
 		List:   list,
 		Shared: true, // list rejects partitions with a better error
 		Key:    key,
-		Handle: func(ctx context.Context, p Period, _ string) error { return handle(ctx, p) },
+		Handle: func(ctx context.Context, p Period, _ string) error {
+			if p.Key == last.Key { // a Commit loses nothing, and a retry would repeat the period's other effects
+				return handle(ctx, p)
+			}
+			return run.WithoutCommit(errEarlyCommit, func() error { return handle(ctx, p) })
+		},
 	})
 }
 

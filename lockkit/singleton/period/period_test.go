@@ -103,6 +103,81 @@ func TestEachResumesAtUnfinishedPeriod(t *testing.T) {
 	}
 }
 
+// Commit completes the tick, so no run would get the later periods.
+func TestEachRejectsCommitBeforeLastPeriod(t *testing.T) {
+	for name, result := range map[string]func(error) error{
+		"returned": func(err error) error { return err },
+		"ignored":  func(error) error { return nil },
+		"skipped":  singleton.Skip,
+	} {
+		t.Run(name, func(t *testing.T) {
+			var calls []string
+			program := func(*singletontest.Process) singleton.Work {
+				return func(ctx context.Context, run *singleton.Run) error {
+					return days.Each(ctx, run, func(ctx context.Context, day period.Period) error {
+						calls = append(calls, day.Key)
+						if len(calls) > 1 { // the handler has been corrected
+							return nil
+						}
+						return result(run.Commit(ctx))
+					})
+				}
+			}
+
+			got := singletontest.Run(t, job.Spec{Name: "report", FinishWithin: 6 * time.Hour}, program, thirdNight)
+			if got.Result.Outcome != singleton.Completed {
+				t.Error(got)
+			}
+			if want := []string{"2026-06-01", "2026-06-01", "2026-06-02", "2026-06-03"}; !slices.Equal(calls, want) {
+				t.Errorf("handled %v, want %v", calls, want)
+			}
+		})
+	}
+}
+
+func TestEachAllowsCommitAfterLoopOrInLastPeriod(t *testing.T) {
+	errEnough := errors.New("enough")
+	for name, c := range map[string]struct {
+		endAt, commitAt string
+		calls           int
+	}{
+		"after the loop":     {calls: 3},
+		"after an early end": {endAt: "2026-06-01", calls: 1},
+		"in the last period": {commitAt: "2026-06-03", calls: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			calls := 0
+			program := func(*singletontest.Process) singleton.Work {
+				return func(ctx context.Context, run *singleton.Run) error {
+					err := days.Each(ctx, run, func(ctx context.Context, day period.Period) error {
+						calls++
+						switch day.Key {
+						case c.endAt:
+							return errEnough
+						case c.commitAt:
+							return run.Commit(ctx)
+						default:
+							return nil
+						}
+					})
+					if err != nil && !errors.Is(err, errEnough) {
+						return err
+					}
+					return run.Commit(ctx)
+				}
+			}
+
+			got := singletontest.Run(t, job.Spec{Name: "report"}, program, thirdNight)
+			if got.Result.Outcome != singleton.Completed {
+				t.Error(got)
+			}
+			if calls != c.calls {
+				t.Errorf("handled %d periods, want %d", calls, c.calls)
+			}
+		})
+	}
+}
+
 func TestEachRejectsSeveralPartitions(t *testing.T) {
 	program := eachDay(func(key string) error {
 		t.Errorf("handled %s", key)
