@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -106,7 +107,14 @@ func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
 			return ignored, true
 		}
 	}
-	// Without a warning, the error of a run that committed and still completed must have been ignored.
+	// Without a warning, the handler's error in a run that committed and still completed must have been ignored.
 	ignored.Err = run.Error
-	return ignored, run.Committed && run.Error != "" && run.Outcome == string(singleton.Completed)
+	return ignored, run.Committed && run.Outcome == string(singleton.Completed) && blamesHandler(run.Error)
+}
+
+// blamesHandler reports whether the error of a run that has committed is more than a lost response to its Commit, or
+// a lease that was lost afterwards. The handler has left no work in those cases.
+func blamesHandler(text string) bool {
+	onlyLease := strings.HasPrefix(text, "lockkit: lease on ") && !strings.Contains(text, "the handler")
+	return text != "" && !onlyLease && !strings.Contains(text, lockkit.ErrUnknownOutcome.Error())
 }
