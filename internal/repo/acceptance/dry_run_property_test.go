@@ -158,7 +158,7 @@ var (
 	// dryRunWords are the additions to the real command's standard error.
 	dryRunWords = regexp.MustCompile(`Would ask: |\(assuming \w+\)\n|(?m:^(This was a dry run|The following applies).*\n)`)
 	// resumeAdvice is absent from a dry run, which starts no rerun.
-	resumeAdvice = regexp.MustCompile(`(?s)(solotick: warning: A rerun repeats[^\n]*\.\n)?(solotick run: |; )to resume, run:.*`)
+	resumeAdvice = regexp.MustCompile(`(?s)(solotick: warning: A rerun repeats[^\n]*\.\n)?(solotick run: |; )(to resume|then, for the remaining ticks), run:.*`)
 	// earlierTicksWarning is a warning that a dry run also prints for ticks that were due during a pause.
 	earlierTicksWarning = regexp.MustCompile(`solotick: warning: these jobs may have missed earlier ticks.*\n`)
 )
