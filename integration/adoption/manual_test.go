@@ -74,7 +74,7 @@ func TestManualSamples(t *testing.T) {
 	a.check(err)
 
 	a.shell(a.sample("alerts.md", "commands: subscribe", "ARN", stack.Topic))
-	a.wantShell("aws sns list-subscriptions-by-topic --topic-arn "+stack.Topic+" | jq -r '.Subscriptions[].Endpoint'", "you@example.com")
+	a.wantShell("aws sns list-subscriptions-by-topic --topic-arn "+stack.Topic+" | jq -r '.Subscriptions[].Endpoint' | sort", "oncall@example.com\nyou@example.com")
 
 	a.enableTriggers()
 	a.raiseTokens()

@@ -71,11 +71,7 @@ import (
 type biller struct{ db *dynamodb.Client }
 
 func (b biller) work(ctx context.Context, run *solotick.Run) error {
-	switch os.Getenv("BUG") {
-	case "ignored-error":
-		_ = b.charge(ctx, run)
-		return nil
-	case "double-count":
+	if os.Getenv("BUG") == "double-count" {
 		return b.resetAndAdd(ctx, run)
 	}
 	return b.charge(ctx, run)
@@ -84,6 +80,9 @@ func (b biller) work(ctx context.Context, run *solotick.Run) error {
 func (b biller) charge(ctx context.Context, run *solotick.Run) error {
 	return solotick.Pages(ctx, run, func(ctx context.Context, cursor solotick.Key) ([]types.TransactWriteItem, solotick.Key, error) {
 		page, err := b.db.Scan(ctx, &dynamodb.ScanInput{TableName: new("rows"), ExclusiveStartKey: cursor, Limit: new(int32(2))})
+		if err != nil && os.Getenv("BUG") == "ignored-error" {
+			return nil, nil, nil // looks like the last page
+		}
 		if err != nil {
 			return nil, nil, err
 		}

@@ -19,7 +19,7 @@ import (
 
 // The emulator confirms an email subscription immediately.
 func TestLaterStepsSubscription(t *testing.T) {
-	const address, warning = "oncall@example.com", "reaches nobody"
+	const address, warning = "oncall@example.com", "reaches no subscriber"
 	u, _ := newDeveloper(t)
 	cfg := u.emulatorConfig()
 	topics := sns.NewFromConfig(cfg)
