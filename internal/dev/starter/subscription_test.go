@@ -40,10 +40,10 @@ func TestLaterStepsSubscription(t *testing.T) {
 
 	_, err := topics.Unsubscribe(t.Context(), &sns.UnsubscribeInput{SubscriptionArn: subscription.SubscriptionArn})
 	u.must(err)
-	out := u.sh(verify)
+	out := u.wantFailure(verify, warning)
 	remedy := regexp.MustCompile(`aws sns subscribe .*`).FindString(out)
-	if remedy == "" || !strings.Contains(out, warning) {
-		t.Fatal("without a subscription, check must warn and print a remedy")
+	if remedy == "" {
+		t.Fatal("without a subscription, check must print a remedy")
 	}
 
 	u.runSubscribe(cfg, strings.Replace(remedy, "ADDRESS", address, 1))
