@@ -108,7 +108,7 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer p.writing(req.Context(), r)()
+	defer p.writing(r)()
 	fault := p.w.sent(p, r)
 	responses := make(chan simResponse, 1)
 	p.w.network.Go(func() { responses <- p.w.transmit(p, r, req, fault) })
@@ -152,9 +152,9 @@ func (p *simProcess) countRequest(now time.Duration) {
 }
 
 // writing counts a lease's request as in flight until the returned function is called.
-func (p *simProcess) writing(ctx context.Context, r *simRequest) (done func()) {
+func (p *simProcess) writing(r *simRequest) (done func()) {
 	owner := r.holder()
-	if owner == "" || ctx.Value(rawWrite{}) != nil {
+	if owner == "" || r.raw {
 		return func() {}
 	}
 	p.w.mu.Lock()

@@ -57,6 +57,7 @@ func (a simAction) key() string {
 type simRequest struct {
 	operation string
 	body      []byte
+	raw       bool // see [rawWrite]
 
 	simUpdate
 	TransactItems      []simAction
@@ -69,7 +70,7 @@ func readRequest(req *http.Request) (*simRequest, error) {
 		return nil, err
 	}
 	_, operation, _ := strings.Cut(req.Header.Get("X-Amz-Target"), ".")
-	r := &simRequest{operation: operation, body: body}
+	r := &simRequest{operation: operation, body: body, raw: req.Context().Value(rawWrite{}) != nil}
 	return r, json.Unmarshal(body, r)
 }
 

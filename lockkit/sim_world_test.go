@@ -72,7 +72,9 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 		}
 	}
 	w.ledger.sent(p.id, r.operation, r.Key["pk"].S, r.version(), r.owner())
-	p.countRequest(w.now())
+	if !r.raw { // the limit applies only to the lock's own requests
+		p.countRequest(w.now())
+	}
 	if w.ledger.exceedsRequestLimit(p.id, p.burst) {
 		// Kill the process, because virtual time cannot advance while it is in a busy loop.
 		p.freeze(dead)
