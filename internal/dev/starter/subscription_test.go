@@ -40,7 +40,7 @@ func TestLaterStepsSubscription(t *testing.T) {
 
 	_, err := topics.Unsubscribe(t.Context(), &sns.UnsubscribeInput{SubscriptionArn: subscription.SubscriptionArn})
 	u.must(err)
-	out := u.wantFailure(verify, warning)
+	out := u.wantFailure("set -e\n"+verify, warning)
 	remedy := regexp.MustCompile(`aws sns subscribe .*`).FindString(out)
 	if remedy == "" {
 		t.Fatal("without a subscription, check must print a remedy")
