@@ -12,7 +12,6 @@ import (
 
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/runner/wire"
-	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/plan"
 	"github.com/solotick/solotick/lockkit/singleton/internal/txn"
 )
@@ -101,7 +100,7 @@ func (w *worker) checkRemains(run *Run, returned error) plan.Remains {
 
 	switch {
 	case run.transactions.IsCommitted():
-		if errors.Is(returned, lockkit.ErrUnknownOutcome) { // the error of the Commit itself
+		if run.transactions.IsLostCommitResponse(returned) {
 			returned = nil
 		}
 		if err := cmp.Or(returned, loop.Refused); err != nil {

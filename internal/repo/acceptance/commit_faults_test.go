@@ -2,10 +2,12 @@ package acceptance
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -14,7 +16,7 @@ import (
 func losesCommitResponse(db *dynamotest.DB) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		defer db.Inject(dynamotest.Fault{Operation: "TransactWriteItems", Kind: dynamotest.FaultDropAnswer, Count: -1})()
-		return run.Commit(ctx)
+		return errors.Join(run.Commit(ctx), nil) // as in a handler that may have an error of its own
 	}
 }
 
@@ -37,6 +39,25 @@ func TestFaultAroundAppliedCommitIsNotIgnoredError(t *testing.T) {
 
 				j.PassTicks(j.f, 1)
 				j.Want(exitOK, "status --check")
+			})
+		})
+	}
+}
+
+func TestLostResponseDoesNotHideErrorAfterCommit(t *testing.T) {
+	for name, work := range map[string]func(context.Context, *singleton.Run, *dynamotest.DB) error{
+		"joined error": func(ctx context.Context, run *singleton.Run, db *dynamotest.DB) error {
+			return errors.Join(losesCommitResponse(db)(ctx, run), simulation.ErrDown)
+		},
+		"later write": func(ctx context.Context, run *singleton.Run, _ *dynamotest.DB) error {
+			return errors.Join(run.Commit(ctx), lockkit.ErrUnknownOutcome)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPagedJob(t, func(j pagedJob) {
+				j.tick(func(ctx context.Context, run *singleton.Run) error { return work(ctx, run, j.DB) })
+				j.WantMessages("export completed despite an error")
+				j.Want(1, "status --check", "incomplete")
 			})
 		})
 	}

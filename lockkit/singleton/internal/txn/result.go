@@ -2,6 +2,7 @@ package txn
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"github.com/solotick/solotick/lockkit"
@@ -12,6 +13,26 @@ func (t *Sequence) IsCommitted() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.last.commit && t.last.state == txApplied
+}
+
+// IsLostCommitResponse reports whether err only wraps the [lockkit.ErrUnknownOutcome] that Commit returned. It is false
+// if the handler has joined another error, or if that outcome belongs to another write.
+func (t *Sequence) IsLostCommitResponse(err error) bool {
+	t.mu.Lock()
+	commitErr := t.commitErr
+	t.mu.Unlock()
+
+	for errors.Is(err, commitErr) && errors.Is(commitErr, lockkit.ErrUnknownOutcome) {
+		if err == commitErr { //nolint:errorlint // unlike errors.Is, the loop must not pass a join
+			return true
+		}
+		if joined, ok := err.(interface{ Unwrap() []error }); ok && len(joined.Unwrap()) == 1 {
+			err = joined.Unwrap()[0]
+		} else {
+			err = errors.Unwrap(err) // nil for a join
+		}
+	}
+	return false
 }
 
 // Used reports whether the handler has sent a Commit or Checkpoint.
