@@ -65,7 +65,7 @@ class Calendar:
         This is a Run.items loop, so handle may raise Skip or RetryAfter, and must not start another loop.
         It fails in a main handler with several partitions. To loop over rows or partitions, use ended.
 
-        commit completes the whole tick. If later periods remain, it therefore fails inside handle, and so does that period.
+        Do not commit inside handle, because a commit completes the whole tick. The loop then fails.
 
         An item's key is the period's key. In the final step, it has the prefix "final/"."""
 

@@ -85,8 +85,8 @@ type Period struct {
 // A run can have only one loop, so handle must not start another. Each also fails in a main handler with
 // several partitions, because only one partition would get each period. In both cases, use Ended.
 //
-// [singleton.Run.Commit] completes the whole tick. If later periods remain, it therefore fails inside handle,
-// and so does that period. Use [singleton.Run.Write] instead.
+// Inside handle, use [singleton.Run.Write], because [singleton.Run.Commit] completes the whole tick. If later periods
+// remain, Commit fails, and so does that period. In the last period, it applies, but Each returns an error.
 //
 // An item's key is the period's key. In a final handler, it has the prefix "final/".
 func (c Calendar) Each(ctx context.Context, run *singleton.Run, handle func(context.Context, Period) error) error {
