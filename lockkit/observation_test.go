@@ -212,3 +212,27 @@ func TestHugeStoredLeaseDoesNotOverflow(t *testing.T) {
 		}
 	})
 }
+
+// A slow read can return a version that was written after the read was sent.
+func TestTakeoverCountsFromResponseOfSlowRead(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.renewWithClock("holder", 0)
+		contender := w.process()
+		w.wantTry(contender, lockkit.ErrHeld)
+		time.Sleep(time.Second)
+
+		const delay = 200 * time.Millisecond // the read must not time out
+		w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultDelay, Wait: 2 * delay})
+		lastRenewal := time.Now().Add(delay)
+		time.AfterFunc(delay, func() { w.renewWithClock("holder", 0) })
+
+		l, err := contender.Acquire(w.t.Context(), name, lease)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if age := time.Since(lastRenewal); age < lease {
+			t.Errorf("took over %s after the last renewal, want at least %s", age, lease)
+		}
+		w.release(l)
+	})
+}

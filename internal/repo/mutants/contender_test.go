@@ -3,11 +3,6 @@ package mutants
 // contenderMutants are bugs in detecting a dead holder and acquiring the lock.
 func contenderMutants() []mutant {
 	return []mutant{
-		{"observation is timed from before the read", []edit{
-			{"acquire.go", "	failure    error ", "	asked      time.Duration\n	failure    error "},
-			{"acquire_request.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
-			{"acquire_request.go", "	a.item = item\n", "	a.item = item\n	if a.asked != 0 {\n		now.Mono, a.asked = a.asked, 0\n	}\n"},
-		}},
 		one("a takeover after half a lease", "observation.go", "add(add(o.since, o.Lease), ", "add(add(o.since, o.Lease/2), "),
 		one("a takeover after the contender's own lease", "acquire_request.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.Lease = a.lease\n"),
 		one("takeover ignores the observed version", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "#lko = :lkso AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),

@@ -14,6 +14,11 @@ const (
 // alert. Each is keyed by the test that must detect it.
 func targetedMutants() map[target]mutant {
 	return map[target]mutant{
+		{"lockkit", "TestTakeoverCountsFromResponseOfSlowRead"}: {"observation is timed from before the read", []edit{
+			{"acquire.go", "	failure    error ", "	asked      time.Duration\n	failure    error "},
+			{"acquire_request.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
+			{"acquire_request.go", "	a.item = item\n", "	a.item = item\n	if a.asked != 0 {\n		now.Mono, a.asked = a.asked, 0\n	}\n"},
+		}},
 		{"lockkit", "TestLateAcquireDoesNotReviveConditionCheck"}: one("ConditionCheck accepts a higher token",
 			"lease.go", "aws.String(ifHolder)", `aws.String(ifOwner + " AND #lkf >= :lkf")`),
 		{"lockkit", "TestSlowTokenAboveDoesNotRepeatToken"}: one("TokenAbove overwrites a higher token",
