@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,7 +21,12 @@ var pageSubject = regexp.MustCompile(`failing|overdue|disabled`)
 
 func (d *drill) checkPager() {
 	for _, s := range slices.Compact([]*simulation.Installation{d.origin, d.Installation}) {
-		if pages := d.pages(s); len(pages) > 0 && !d.plan.mayPage {
+		switch pages, want := d.pages(s), d.plan.wantPage; {
+		case want != "":
+			if len(pages) != 1 || !strings.Contains(pages[0], want) {
+				d.problem("pages: %q, want one with %q", pages, want)
+			}
+		case len(pages) > 0 && !d.plan.mayPage:
 			d.problem("pages: %q", pages)
 		}
 

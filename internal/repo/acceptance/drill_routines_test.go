@@ -42,7 +42,7 @@ var routineDrills = []drillPlan{
 		d.editSchedule(d.schedule, "America/New_York")
 		d.passTick()
 	}},
-	{name: "add-tick", kinds: plainKinds, mayPage: true, before: (*drill).useConstantInput, steps: (*drill).addTick},
+	{name: "add-tick", kinds: plainKinds, wantPage: "bypasses the lock", before: (*drill).useConstantInput, steps: (*drill).addTick},
 	{name: "add-tick-to-listed-input", kinds: plainKinds, steps: (*drill).addTick, before: func(d *drill) {
 		d.useConstantInput()
 		d.f.Variables = []string{"SOLOTICK_INPUTS=[" + d.f.Input + "]"}

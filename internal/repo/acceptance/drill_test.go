@@ -20,8 +20,9 @@ type drillPlan struct {
 	name, kinds string
 	before      func(*drill) // precedes the first deployment
 	steps       func(*drill)
-	mayPage     bool // the manual announces a page, or the job really fails
-	keepsPause  bool // the drill also runs for a job that is already paused
+	mayPage     bool   // the manual announces a page, or the job really fails
+	wantPage    string // a text of the drill's only page
+	keepsPause  bool   // the drill also runs for a job that is already paused
 }
 
 // A drillPace says when the operator starts, and how long each step takes.
