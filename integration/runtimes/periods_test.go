@@ -72,20 +72,39 @@ func TestMonthlyRecipeBillsEachMonthOnce(t *testing.T) {
 func TestDailyRecipeResumesAfterKill(t *testing.T) {
 	t.Parallel()
 	forEachClient(t, func(j *clientJob) {
-		j.useRecipe()
-		api, url := j.startReports()
-		story := periods.Days()[0]
-		env := []string{url, "FIRST_DAY=" + story.First}
-		const tick = "2025-04-01T02:00:00Z"
-
-		sent := j.pick(".close()", "await response.text();")
 		kill := j.pick("\n    if day.key == '2025-03-29': os.kill(os.getpid(), 9)", `if (day.key === "2025-03-29") process.kill(process.pid, 9);`)
-		j.wantKilled(periods.Tick(j.deliverToEdited("daily", sent, sent+kill, env...), tick))
-		j.must(api.Check(story.Through("2025-03-29"), 0))
-
-		j.must(periods.Tick(j.deliverTo("daily", env...), tick))
-		j.must(api.Check(story.Through("2025-03-31"), 1))
+		j.wantKilled(j.interruptDailyRecipe(kill, "2025-03-29"))
 	})
+}
+
+// A commit in the first of four periods would complete the tick, so no run would send the other reports.
+func TestDailyRecipeLosesNoDayAfterEarlyCommit(t *testing.T) {
+	t.Parallel()
+	forEachClient(t, func(j *clientJob) {
+		commit := j.pick("\n    solotick.current().commit()", "await (await current()).commit();")
+		if err := j.interruptDailyRecipe(commit, "2025-03-28"); err == nil {
+			j.Error("the run with a commit succeeded")
+		}
+	})
+}
+
+// interruptDailyRecipe runs a tick of four days with extra code after each report, and returns that run's error.
+// The run must send the reports through lastSent, and the unedited recipe must then send the remaining reports.
+func (j *clientJob) interruptDailyRecipe(code, lastSent string) error {
+	j.Helper()
+	j.useRecipe()
+	api, url := j.startReports()
+	story := periods.Days()[0]
+	env := []string{url, "FIRST_DAY=" + story.First}
+	const tick = "2025-04-01T02:00:00Z"
+
+	sent := j.pick(".close()", "await response.text();")
+	err := periods.Tick(j.deliverToEdited("daily", sent, sent+code, env...), tick)
+	j.must(api.Check(story.Through(lastSent), 0))
+
+	j.must(periods.Tick(j.deliverTo("daily", env...), tick))
+	j.must(api.Check(story.Through("2025-03-31"), 1))
+	return err
 }
 
 // The process dies in the second page of four months.
@@ -188,26 +207,5 @@ Resources:
 
 		p.shell(shell.Line("solotick", "up", "--listen", "127.0.0.1:0", "--off", "all", "--env", url, "--env", "FIRST_DAY="+story.First, "--", "sh", "-e", "ticks.sh"), true)
 		j.must(api.Check(story.Through("2025-04-06"), 1))
-	})
-}
-
-// A commit in the first of four periods would complete the tick, so no run would send the other reports.
-func TestDailyRecipeLosesNoDayAfterEarlyCommit(t *testing.T) {
-	t.Parallel()
-	forEachClient(t, func(j *clientJob) {
-		j.useRecipe()
-		api, url := j.startReports()
-		story := periods.Days()[0]
-		env := []string{url, "FIRST_DAY=" + story.First}
-		const tick = "2025-04-01T02:00:00Z"
-
-		sent := j.pick(".close()", "await response.text();")
-		commit := j.pick("\n    solotick.current().commit()", "await (await current()).commit();")
-		if err := periods.Tick(j.deliverToEdited("daily", sent, sent+commit, env...), tick); err == nil {
-			j.Fatal("the run with a commit succeeded")
-		}
-
-		j.must(periods.Tick(j.deliverTo("daily", env...), tick))
-		j.must(api.Check(story.Through("2025-03-31"), 1))
 	})
 }
