@@ -26,22 +26,22 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	case len(all) == 0:
 		return broken("alarms that watch the observer", "none: restore them, add cdk.NewMonitoring, or pass --allow-silent-alarms")
 	case s.AllowSilentAlarms:
-		return s.evaluateAlarms(all, nil)
+		return s.evaluateAlarms(all)
 	}
 
 	silent, notes := s.inspectTopics(ctx, all)
 	s.silentTopics = silent
 
-	f := s.evaluateAlarms(all, silent)
+	f := s.evaluateAlarms(all)
 	for _, note := range notes {
 		f = f.withNote(note)
 	}
 	return f
 }
 
-// evaluateAlarms verifies that the alarms have data and actions. A firing alarm passes, except for
-// the observer alarm: without the observer, jobs can fail without an alert.
-func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm, silentTopics map[string]topicFault) Finding {
+// evaluateAlarms verifies that the alarms have data and actions, and that no silent topic was found. A firing
+// alarm passes, except for the observer alarm: without the observer, jobs can fail without an alert.
+func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm) Finding {
 	var withoutData, off, firing []string
 	for _, a := range all {
 		name := aws.ToString(a.AlarmName)
@@ -66,8 +66,8 @@ func (s *Stack) evaluateAlarms(all []metrictypes.MetricAlarm, silentTopics map[s
 	if len(off) > 0 {
 		d.add("every alarm to have an action", "no enabled action for "+strings.Join(off, " and "))
 	}
-	if len(silentTopics) > 0 {
-		d.add("every alert and alarm to reach a subscriber", describeSilentTopics(silentTopics))
+	if len(s.silentTopics) > 0 {
+		d.add("every alert and alarm to reach a subscriber", describeSilentTopics(s.silentTopics))
 	}
 
 	verified := "has an action"

@@ -104,7 +104,7 @@ type Stack struct {
 
 	installation bool                  // set by Adopt
 	began        time.Time             // set by Run
-	silentTopics map[string]topicFault // by ARN; set by the alarms check, for TopicRemedies
+	silentTopics map[string]topicFault // by ARN; set by the alarms check
 
 	scratch
 }
