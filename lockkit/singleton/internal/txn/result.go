@@ -22,7 +22,11 @@ func (t *Sequence) IsLostCommitResponse(err error) bool {
 	commitErr := t.commitErr
 	t.mu.Unlock()
 
-	for errors.Is(err, commitErr) && errors.Is(commitErr, lockkit.ErrUnknownOutcome) {
+	if !errors.Is(commitErr, lockkit.ErrUnknownOutcome) {
+		return false
+	}
+
+	for errors.Is(err, commitErr) {
 		if err == commitErr { //nolint:errorlint // unlike errors.Is, the loop must not pass a join
 			return true
 		}
