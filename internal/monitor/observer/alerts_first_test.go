@@ -30,12 +30,14 @@ func TestSwitchFromPerJobAlarmsPagesOnlyForBrokenJob(t *testing.T) {
 			return s.DeployJob(manifest.Job{Spec: job.Spec{Name: name, Schedule: hourlyCron, Timeout: minute}, Disabled: disabled})
 		}
 		failBetween := func(name string, from, to time.Duration) {
-			deploy(name, false).Work = func(context.Context, *singleton.Run) error {
+			work := func(context.Context, *singleton.Run) error {
 				if from <= elapsed() && elapsed() < to {
 					return errExport
 				}
 				return nil
 			}
+			f := deploy(name, false)
+			s.Edit(func() { f.Work = work })
 		}
 		failBetween("healthy", 0, 0)
 		failBetween("recovered", hour, 3*hour)
