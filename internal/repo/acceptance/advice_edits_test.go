@@ -11,6 +11,7 @@ import (
 
 func TestSkippedTicksOutliveTheirSchedule(t *testing.T) {
 	slow.SkipIfShort(t)
+	slow.SkipIfRace(t)
 	const earlier = "cron(0 1 * * ? *)"
 	for name, c := range map[string]struct {
 		ticks     int

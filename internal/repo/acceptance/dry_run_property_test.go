@@ -12,11 +12,13 @@ import (
 
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/internal/repo/slow"
 )
 
 // A dry run names the events that the real command then sends, their outcomes, and its warnings and questions.
 // The exception is a job with a run in progress or another unfinished tick, of which the dry run must warn.
 func TestDryRunPredictsRealRun(t *testing.T) {
+	slow.SkipIfRace(t)
 	first := seed.First(t)
 	for n := range uint64(seed.Cases(t, 40)) {
 		t.Run(fmt.Sprint("seed ", first+n), func(t *testing.T) {

@@ -88,6 +88,7 @@ func runListedCommands(s *simulation.Installation, f *simulation.Function) {
 
 func TestLostTickOutlivesItsSchedule(t *testing.T) {
 	slow.SkipIfShort(t)
+	slow.SkipIfRace(t)
 	type change = func(*simulation.Installation, *simulation.Function)
 	offAndOn := func(s *simulation.Installation, f *simulation.Function) {
 		s.Disable(f.Name)

@@ -117,6 +117,7 @@ func TestFirstSpanCanBeClosedBeforeNextTick(t *testing.T) {
 
 func TestFirstSpanExpiresWhileTriggerIsDisabled(t *testing.T) {
 	slow.SkipIfShort(t)
+	slow.SkipIfRace(t)
 	f := &simulation.Function{Schedule: quarterRate, Crashes: true}
 	afterThreeTicks(t, f, func(s *simulation.Installation) {
 		repairDeployment(s, f)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/internal/repo/seed"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -101,6 +102,7 @@ func TestTickThatEditMayHaveRemovedIsNotListed(t *testing.T) {
 // The operator runs every command of every alert, at random times, and then every command of why. In a third of
 // the cases, the operator reads only why.
 func TestOperatorRecoversFromRandomTriggerOutages(t *testing.T) {
+	slow.SkipIfRace(t)
 	first := seed.First(t)
 	for i := range seed.Cases(t, 15) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {

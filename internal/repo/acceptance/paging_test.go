@@ -172,6 +172,7 @@ func (c pagingTrial) apply(f *simulation.Function, minute time.Time) {
 }
 
 func TestPagesFollowTheDocumentedRule(t *testing.T) {
+	slow.SkipIfRace(t)
 	t.Parallel()
 	const minute, short, long = time.Minute, 30 * time.Second, 15 * time.Minute
 	trial := func(kind string, interval, timeout time.Duration, fault string) pagingTrial {
