@@ -50,7 +50,8 @@ func TestExecLetsDescendantsFinish(t *testing.T) {
 
 // The grace period exceeds the test's timeout, so waiting for a helper would fail the test.
 func TestExecDoesNotWaitForEndedHelpers(t *testing.T) {
-	const watchdog = "(sleep 7200 & echo $! >dog.pid; wait; echo >fired) & ./await dog.pid; kill $!"
+	// dog.pid exists before it has its content, so the kill must wait for a later file.
+	const watchdog = "(sleep 7200 & echo $! >dog.pid; : >armed; wait; echo >fired) & ./await armed; kill $!"
 	for name, script := range map[string]string{
 		"canceled watchdog":        watchdog,
 		"watchdog that blocks tee": "exec > >(tee -i log); " + watchdog,
