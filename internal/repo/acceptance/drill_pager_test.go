@@ -21,7 +21,8 @@ var pageSubject = regexp.MustCompile(`failing|overdue|disabled`)
 
 func (d *drill) checkPager() {
 	for _, s := range slices.Compact([]*simulation.Installation{d.origin, d.Installation}) {
-		switch pages, want := d.pages(s), d.plan.wantPage; {
+		pages, want := d.pages(s), d.plan.wantPage
+		switch {
 		case want != "":
 			if len(pages) != 1 || !strings.Contains(pages[0], want) {
 				d.problem("pages: %q, want one with %q", pages, want)

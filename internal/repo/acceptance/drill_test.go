@@ -21,7 +21,7 @@ type drillPlan struct {
 	before      func(*drill) // precedes the first deployment
 	steps       func(*drill)
 	mayPage     bool   // the manual announces a page, or the job really fails
-	wantPage    string // a text of the drill's only page
+	wantPage    string // text that the drill's only page must contain
 	keepsPause  bool   // the drill also runs for a job that is already paused
 }
 

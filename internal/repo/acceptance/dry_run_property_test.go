@@ -186,7 +186,7 @@ func (s *rehearsedStory) compare(line string) {
 	}
 
 	results := s.results(actual)
-	returnsEarly := s.f.Spec != "" && strings.Contains(line, "--due") // that command does not wait for a long job's tick
+	returnsEarly := s.f.Spec != "" && strings.Contains(line, "--due") // run --due does not wait for a long job's tick
 	for i, result := range results {
 		if result.Outcome == "continued" && returnsEarly {
 			results[i].Outcome = "completed"
