@@ -2,6 +2,7 @@ package describe_test
 
 import (
 	"reflect"
+	"regexp"
 	"testing"
 	"time"
 
@@ -32,9 +33,6 @@ func TestReadSpecRejectsInvalidInput(t *testing.T) {
 		`x`,
 		`null`,
 		`["lease"]`,
-		`{"lease"`,
-		`{"lease": "30s"`,
-		`{"lease": "30s",`,
 		`{} {}`,
 		`{"finishWithin": "1d", "catchUp": "7d", "maxAge": "d"}`,
 		`{"lease": "30s", "Lease": 1}`,
@@ -45,6 +43,18 @@ func TestReadSpecRejectsInvalidInput(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 		golden.Error(t, err, text)
+	}
+}
+
+func TestReadSpecRejectsTruncatedInput(t *testing.T) {
+	const whole = `{"lease": "30s", "retries": 10}`
+	cause := regexp.MustCompile(`: unexpected (EOF|end of JSON input);`) // the wording depends on the Go version
+	defaults := job.Spec{Name: "own"}
+	for end := range len(whole) {
+		got, err := describe.ReadSpec(defaults, whole[:end])
+		if err == nil || got != defaults || !cause.MatchString(err.Error()) {
+			t.Errorf("%s: %+v, %v", whole[:end], got, err)
+		}
 	}
 }
 
