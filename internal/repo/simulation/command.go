@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 	"testing/iotest"
 	"time"
@@ -78,11 +77,7 @@ func (s *Installation) runCommand(args []string) Output {
 	if strings.ContainsAny(out.String(), "\x1b\x07\u009b") {
 		s.Errorf("%q: a control character reaches the terminal: %q", args, out)
 	}
-	if slices.Contains(args, "--json") {
-		s.Note("$ solotick %s  [exit %d]", shell.Line(args...), code)
-	} else {
-		s.Note("$ solotick %s  [exit %d]\n%s", shell.Line(args...), code, out)
-	}
+	s.Note("$ solotick %s  [exit %d]\n%s", shell.Line(args...), code, out)
 	return out
 }
 
