@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
@@ -93,10 +92,7 @@ func (p firstPeriod) endsWith(e LedgerEvent, records Records) bool {
 
 // followsCompletion reports whether the history shows that an earlier holder of the lock completed a tick.
 func (e LedgerEvent) followsCompletion(entries []history.Entry) bool {
-	return slices.ContainsFunc(entries, func(entry history.Entry) bool {
-		run, ended := entry.Detail.(events.RunEnded)
-		return ended && run.Marked && run.Token < e.run.Token
-	})
+	return slices.ContainsFunc(history.Runs(entries), func(run history.Run) bool { return run.Marked && run.Token < e.run.Token })
 }
 
 // recordFirstTicks records the due times of a first period that has ended. They are missed if the function could

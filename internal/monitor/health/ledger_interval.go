@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -69,23 +68,24 @@ func (v interval) explain(ticks tickList, records Records) tickList {
 // delivered in the interval. It sets mayHaveRun if a run was blocked. It also returns the ticks that
 // those runs completed, which the caller must remove from the list.
 func (v interval) withRuns(ticks tickList, entries []history.Entry) (_ tickList, completed []time.Time) {
-	for _, entry := range entries {
-		switch d := entry.Detail.(type) {
-		case events.RunStarted: // it counts as failed unless a completion removes its tick
-			ticks = v.withRun(ticks, d.Tick, CauseFailed, isScheduled(d.TickSource))
-		case events.RunEnded:
-			if completes(d) {
-				completed = append(completed, cmp.Or(d.RunsTick, d.Tick))
-			}
-			if cause := causeOf(d.Outcome); cause != "" {
-				ticks = v.withRun(ticks, d.Tick, cause, isScheduled(d.TickSource))
-			}
-			if d.Outcome != string(singleton.Blocked) {
-				continue
-			}
-			if i := ticks.indexCoveredBy(v.correctSlip(d.Tick)); i >= 0 {
-				ticks[i].mayHaveRun = true // an operator may have bypassed the lock before the retry
-			}
+	for _, run := range history.Runs(entries) {
+		if completes(run) {
+			completed = append(completed, run.Processed())
+		}
+
+		cause := CauseFailed // a run without an end counts as failed, unless a completion removes its tick
+		if run.Ended() {
+			cause = causeOf(run.Outcome)
+		}
+		if cause != "" {
+			ticks = v.withRun(ticks, run.Tick, cause, run.Scheduled())
+		}
+
+		if run.Outcome != string(singleton.Blocked) {
+			continue
+		}
+		if i := ticks.indexCoveredBy(v.correctSlip(run.Tick)); i >= 0 {
+			ticks[i].mayHaveRun = true // an operator may have bypassed the lock before the retry
 		}
 	}
 	return ticks, completed
@@ -167,15 +167,11 @@ func (v interval) countAttempts(ticks tickList, entries []history.Entry) []int {
 	}
 	seen := map[attempt]bool{}
 	attempts := make([]int, len(ticks))
-	for _, entry := range entries {
-		switch entry.Detail.(type) {
-		case events.RunStarted, events.RunEnded:
-			run := entry.Detail.About()
-			key := attempt{index: ticks.indexCoveredBy(v.correctSlip(run.Tick)), at: run.At.UnixMilli()}
-			if key.index >= 0 && !seen[key] {
-				seen[key] = true
-				attempts[key.index]++
-			}
+	for _, run := range history.Runs(entries) {
+		key := attempt{index: ticks.indexCoveredBy(v.correctSlip(run.Tick)), at: run.At.UnixMilli()}
+		if key.index >= 0 && !seen[key] {
+			seen[key] = true
+			attempts[key.index]++
 		}
 	}
 	return attempts

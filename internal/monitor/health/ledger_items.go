@@ -11,7 +11,6 @@ import (
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
-	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // This file copies skipped items to the ledger, because the lock item keeps only the newest, and only for a day.
@@ -143,7 +142,7 @@ func (l *ledger) putSkips(s storedSkips) {
 }
 
 // recordSkips stores the skipped items of a run that has completed a tick. It ignores a duplicate or late event.
-func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Records) {
+func (l *ledger) recordSkips(run history.Run, tick time.Time, records Records) {
 	s := l.skipsOf(tick)
 	if s.At >= run.At.UnixMilli() {
 		return
@@ -172,7 +171,7 @@ func (l *ledger) recordSkips(run events.RunEnded, tick time.Time, records Record
 
 // coverSkips clears the items of a rule's tick after a whole rerun of its due time. The rerun has that time if the
 // history no longer shows the second at which the rule fired.
-func (l *ledger) coverSkips(rerun events.RunEnded, due time.Time) {
+func (l *ledger) coverSkips(rerun history.Run, due time.Time) {
 	for i, s := range l.Skips {
 		if s.firedAfter(due) && s.At < rerun.At.UnixMilli() {
 			l.Skips[i] = storedSkips{Tick: s.Tick, At: rerun.At.UnixMilli()}
@@ -227,13 +226,13 @@ func (s storedSkips) size() int {
 
 // countSkips returns how many items a run skipped, together with the runs that it continued. Those are the
 // tick's earlier runs in the entries, back to but excluding the previous completion.
-func countSkips(last events.RunEnded, entries []history.Entry) int {
+func countSkips(last history.Run, entries []history.Entry) int {
 	count := last.Counts["items_skipped"]
-	for _, run := range slices.Backward(endedRuns(entries)) {
+	for _, run := range slices.Backward(history.EndedRuns(entries)) {
 		if run.RunID == last.RunID || run.At.After(last.At) { // only earlier runs count
 			continue
 		}
-		if run.Outcome == string(singleton.Completed) { // it ended an earlier pass over the tick
+		if run.Completed() { // it ended an earlier pass over the tick
 			break
 		}
 		count += run.Counts["items_skipped"]

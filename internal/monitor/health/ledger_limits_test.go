@@ -16,7 +16,7 @@ func limitsHour(n int) time.Time { return time.Date(2030, 1, 1, n, 0, 0, 0, time
 
 // skipInHour records that an hour's tick has skipped some items, whose keys and reasons have the given text.
 func skipInHour(l *ledger, hour, items int, text string) {
-	run := events.RunEnded{Outcome: string(singleton.Completed)}
+	run := history.Run{Outcome: string(singleton.Completed)}
 	run.At = limitsHour(hour).Add(time.Minute)
 	for i := range items {
 		run.Skipped = append(run.Skipped, events.SkippedItem{Key: fmt.Sprintf("%02d%s", i, text), Reason: text, Partitions: 1000})
@@ -78,12 +78,12 @@ func TestPolicySkipsDisplaceNoFailure(t *testing.T) {
 // A rerun that resumes at a cursor does not return to the items, which the lock item has forgotten by then.
 func TestLateRerunOfWorkLeftKeepsSkippedItems(t *testing.T) {
 	tick := limitsHour(0)
-	run := events.RunEnded{Outcome: string(singleton.Completed), Skipped: []events.SkippedItem{{Key: "a"}}}
+	run := history.Run{Outcome: string(singleton.Completed), Skipped: []events.SkippedItem{{Key: "a"}}}
 	run.At = tick
 	var l ledger
 	l.recordSkips(run, tick, Records{Lock: control.State{Undone: []control.Undone{{Tick: tick, Resumes: true}}}})
 
-	rerun := events.RunEnded{Outcome: string(singleton.Completed), Forced: true}
+	rerun := history.Run{Outcome: string(singleton.Completed), Forced: true}
 	rerun.At = limitsHour(48)
 	l.recordSkips(rerun, tick, Records{})
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
 
@@ -131,8 +130,8 @@ func completionsIn(entries []history.Entry, done time.Time) (all []LedgerEvent) 
 			recorded[e.Tick.UnixMilli()] = e
 			ticks = append(ticks, e.Tick)
 		}
-		if since := previousCompleted(entry.Detail); !since.IsZero() {
-			ticks = append(ticks, since)
+		if run, _ := history.RunOf(entry.Detail); !run.Forced && !run.Since.IsZero() { // the run found that tick completed
+			ticks = append(ticks, run.Since)
 		}
 	}
 	slices.SortFunc(ticks, time.Time.Compare)
@@ -147,21 +146,6 @@ func completionsIn(entries []history.Entry, done time.Time) (all []LedgerEvent) 
 		previous = tick
 	}
 	return all
-}
-
-// previousCompleted returns the last completed tick that an unforced run has found, or zero.
-func previousCompleted(event events.Detail) time.Time {
-	switch run := event.(type) {
-	case events.RunStarted:
-		if !run.Forced {
-			return run.Since
-		}
-	case events.RunEnded:
-		if !run.Forced {
-			return run.Since
-		}
-	}
-	return time.Time{}
 }
 
 // entriesOfInterval returns the entries from Since to Tick.

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -51,21 +52,17 @@ func (r Report) GapHasDueTime() bool {
 // explains the gap, unless a run in the gap has failed.
 func GapNotice(lock control.State, watched history.Watched, entries []history.Entry) (_ Notice, found bool) {
 	gap := lock.Gap
-	runFailed := false
 	for _, entry := range entries {
-		tick := entry.Detail.About().Tick
-		switch d := entry.Detail.(type) {
-		case events.ControlChanged:
-			if d.Control == events.ControlSkip && sameSecond(tick, gap.To) {
-				return Notice{}, false
-			}
-		case events.RunEnded:
-			inside := tick.Sub(gap.From) >= time.Second && !tick.After(gap.To)
-			if causeOf(d.Outcome) == CauseFailed && inside {
-				runFailed = true
-			}
+		action, _ := entry.Detail.(events.ControlChanged)
+		if action.Control == events.ControlSkip && sameSecond(action.Tick, gap.To) {
+			return Notice{}, false
 		}
 	}
+
+	runFailed := slices.ContainsFunc(history.EndedRuns(entries), func(run history.Run) bool {
+		inside := run.Tick.Sub(gap.From) >= time.Second && !run.Tick.After(gap.To)
+		return inside && causeOf(run.Outcome) == CauseFailed
+	})
 	resumedOrRescheduled := watched.Since.After(gap.From)
 	pauseOverlaps := lock.Paused != nil && lock.Paused.Until.After(gap.From) && lock.Paused.At.Before(lock.Tick)
 	if !runFailed && (resumedOrRescheduled || pauseOverlaps) {

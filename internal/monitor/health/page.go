@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/internal/monitor/history"
@@ -184,13 +183,12 @@ func (r Report) FailureQuery() (_ history.Query, needed bool) {
 // firstFailedTick returns the oldest due time in the results of [Report.FailureQuery] that has failed, and is neither
 // completed nor closed. It returns zero if there is none.
 func (r Report) firstFailedTick() time.Time {
-	for _, entry := range r.failures {
-		tick := entry.Detail.About().Tick
-		if !tick.After(r.Done) || !showsFailure(entry) {
+	for _, run := range history.Runs(r.failures) {
+		if !run.Tick.After(r.Done) || !showsFailure(run) {
 			continue
 		}
 
-		due := r.timetable().dueTimeOfRun(tick, r.watched).due
+		due := r.timetable().dueTimeOfRun(run.Tick, r.watched).due
 		if _, closed := r.Closures.Of(due); !closed {
 			return due
 		}
@@ -198,16 +196,9 @@ func (r Report) firstFailedTick() time.Time {
 	return time.Time{}
 }
 
-// showsFailure reports whether an entry is a run that failed, or that recorded no end. It ignores a forced run,
-// whose tick can be of any age.
-func showsFailure(entry history.Entry) bool {
-	switch run := entry.Detail.(type) {
-	case events.RunStarted:
-		return !run.Forced
-	case events.RunEnded:
-		return !run.Forced && causeOf(run.Outcome) == CauseFailed
-	}
-	return false
+// showsFailure reports whether a run failed, or recorded no end. It ignores a forced run, whose tick can be of any age.
+func showsFailure(run history.Run) bool {
+	return !run.Forced && (!run.Ended() || causeOf(run.Outcome) == CauseFailed)
 }
 
 // awaitedTick returns the first due time that the job must complete, or zero. It can be in the future.
@@ -279,7 +270,7 @@ func (r Report) FreedQuery() (_ history.Query, needed bool) {
 // freedAt returns the time at which the last completed tick released the lock, or zero. The entries are the
 // results of [Report.FreedQuery].
 func freedAt(entries []history.Entry) (freed time.Time) {
-	for _, run := range endedRuns(entries) {
+	for _, run := range history.EndedRuns(entries) {
 		if completes(run) && !run.Forced {
 			freed = run.At
 		}

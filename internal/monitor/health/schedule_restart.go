@@ -72,9 +72,8 @@ func (r Report) restartAfter(o Outage, entries []history.Entry) rateRestart {
 		}
 	}
 
-	for _, entry := range entries {
-		tick := entry.Detail.About().Tick
-		if isScheduledRun(entry.Detail) && !old.times.inPhase(tick, newest) {
+	for _, tick := range history.ScheduledTicks(entries) {
+		if !old.times.inPhase(tick, newest) {
 			restart.newPhaseStart = latest(restart.newPhaseStart, tick.Add(old.times.every))
 		}
 	}

@@ -73,7 +73,7 @@ func MayPrecedeEdit(due time.Time, stored history.Watched, entries []history.Ent
 	newest = latest(newest, stored.Changed)
 
 	wasDue := func(tick time.Time) bool { return seen.explains(tick) && seen.inPhase(tick, newest) }
-	ofNewSchedule := func(e history.Entry) bool { return isScheduledRun(e.Detail) && !wasDue(e.Detail.About().Tick) }
+	ofNewSchedule := func(tick time.Time) bool { return !wasDue(tick) }
 	upToDate := seen.from(newest).Next(newest).After(now)
-	return upToDate && !wasDue(due) && !slices.ContainsFunc(entries, ofNewSchedule)
+	return upToDate && !wasDue(due) && !slices.ContainsFunc(history.ScheduledTicks(entries), ofNewSchedule)
 }

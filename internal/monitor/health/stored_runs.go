@@ -1,8 +1,6 @@
 package health
 
 import (
-	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,8 +11,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// CountsAsRun reports whether an event can be the latest run of its tick. Use it wherever the history decides a
-// tick's state. The event is the start or end of a run, or the CLI's record of a manual run.
+// CountsAsRun reports whether a run can be the latest run of its tick. Use it wherever the history decides a
+// tick's state.
 //
 // It is false for an invocation that was turned away, and that the lock item does not record either:
 //
@@ -22,11 +20,7 @@ import (
 //   - A forced or tickless run that a pause, another run or an unfinished partitioned tick has rejected.
 //
 // Any other rejected run counts, because it explains why its tick is not completed.
-func CountsAsRun(event events.Detail) bool {
-	run, _ := event.(events.RunEnded) // a start has no outcome, so it counts
-	if request, is := event.(events.ControlChanged); is {
-		run = events.RunEnded{Header: request.Header, Forced: request.Forced, Outcome: request.Outcome, Error: request.Error}
-	}
+func CountsAsRun(run history.Run) bool {
 	tickNeedsRun := !run.Forced && !run.Tick.IsZero()
 
 	switch singleton.Outcome(run.Outcome) {
@@ -39,33 +33,18 @@ func CountsAsRun(event events.Detail) bool {
 	}
 }
 
+// RequestCounts is like [CountsAsRun], for the CLI's record of a manual run.
+func RequestCounts(r events.ControlChanged) bool {
+	return CountsAsRun(history.Run{Header: r.Header, Forced: r.Forced, Outcome: r.Outcome, Error: r.Error})
+}
+
 // completes reports whether a run completed its tick, according to the lock item (Marked) or to its outcome.
-func completes(r events.RunEnded) bool { return r.Marked || r.Outcome == string(singleton.Completed) }
-
-// isScheduled reports whether a tick came from an EventBridge rule or a Scheduler schedule.
-func isScheduled(source events.Kind) bool {
-	return source == events.KindRule || source == events.KindSchedule
-}
-
-// isScheduledRun reports whether an event is the start or end of a run whose tick a trigger delivered.
-func isScheduledRun(event events.Detail) bool {
-	switch run := event.(type) {
-	case events.RunStarted:
-		return isScheduled(run.TickSource)
-	case events.RunEnded:
-		return isScheduled(run.TickSource)
-	}
-	return false
-}
+func completes(r history.Run) bool { return r.Marked || r.Completed() }
 
 // newestScheduledTicks returns the newest tick that a trigger delivered, and the newest such tick up to limit.
 // Each is zero if the entries have none.
 func newestScheduledTicks(entries []history.Entry, limit time.Time) (newest, newestUpToLimit time.Time) {
-	for _, entry := range entries {
-		if !isScheduledRun(entry.Detail) {
-			continue
-		}
-		tick := entry.Detail.About().Tick
+	for _, tick := range history.ScheduledTicks(entries) {
 		newest = latest(newest, tick)
 		if !tick.After(limit) {
 			newestUpToLimit = latest(newestUpToLimit, tick)
@@ -74,22 +53,11 @@ func newestScheduledTicks(entries []history.Entry, limit time.Time) (newest, new
 	return newest, newestUpToLimit
 }
 
-// endedRuns returns the runs that have ended, oldest first.
-func endedRuns(entries []history.Entry) (runs []events.RunEnded) {
-	for _, e := range entries {
-		if run, is := e.Detail.(events.RunEnded); is {
-			runs = append(runs, run)
-		}
-	}
-	slices.SortStableFunc(runs, func(a, b events.RunEnded) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Token, b.Token)) })
-	return runs
-}
-
 // ignoredIn returns an error that a run had, but that did not fail the run. It reads the event's Ignored
 // field, or else the forms of earlier releases: a warning, or the error of a completed run that had committed.
 // Ignore the result if found is false.
-func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
-	ignored := control.IgnoredError{Tick: cmp.Or(run.RunsTick, run.Tick), At: run.At}
+func ignoredIn(run history.Run) (_ control.IgnoredError, found bool) {
+	ignored := control.IgnoredError{Tick: run.Processed(), At: run.At}
 	if run.Ignored != nil {
 		ignored.Err = run.Ignored.Error
 		ignored.AfterCommit = run.Ignored.AfterCommit
@@ -109,7 +77,7 @@ func ignoredIn(run events.RunEnded) (_ control.IgnoredError, found bool) {
 	}
 	// Without a warning, the handler's error in a run that committed and still completed must have been ignored.
 	ignored.Err = run.Error
-	return ignored, run.Committed && run.Outcome == string(singleton.Completed) && blamesHandler(run.Error)
+	return ignored, run.Committed && run.Completed() && blamesHandler(run.Error)
 }
 
 // blamesHandler reports whether the error of a run that has committed is more than a lost response to its Commit, or

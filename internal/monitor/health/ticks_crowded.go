@@ -17,12 +17,7 @@ type crowdedTicks []time.Time
 //
 // For an hourly cron schedule, runs of 10:00, 10:01 and 11:00 give 10:00 and 10:01. The list can repeat a tick.
 func (t *timetable) crowdedIn(entries []history.Entry) (crowded crowdedTicks) {
-	var delivered []time.Time
-	for _, entry := range entries {
-		if isScheduledRun(entry.Detail) {
-			delivered = append(delivered, entry.Detail.About().Tick)
-		}
-	}
+	delivered := history.ScheduledTicks(entries)
 	slices.SortFunc(delivered, time.Time.Compare)
 	for i := 1; i < len(delivered); i++ {
 		earlier, later := delivered[i-1], delivered[i]

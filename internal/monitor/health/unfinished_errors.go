@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 )
 
@@ -101,7 +101,7 @@ func (l *ledger) limitIgnored(now time.Time) {
 // coverIgnored marks the errors that a completed rerun has repaired: those of its tick and of the earlier
 // ticks in its interval, unless the error is newer than the rerun. Ticks are compared with a tolerance of a
 // minute, because a rule fires at any second.
-func (l *ledger) coverIgnored(rerun events.RunEnded, tick time.Time) {
+func (l *ledger) coverIgnored(rerun history.Run, tick time.Time) {
 	for i, stored := range l.Ignored {
 		errorTick := fromMilli(stored.Tick)
 		inInterval := !rerun.Since.IsZero() && errorTick.Sub(rerun.Since) >= time.Minute && errorTick.Before(tick)

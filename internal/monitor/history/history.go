@@ -159,10 +159,7 @@ func sortKey(e events.Envelope) string {
 
 // sortTime returns the time by which the history orders and selects an event.
 func sortTime(d events.Detail) time.Time {
-	switch run := d.(type) {
-	case events.RunStarted:
-		return cmp.Or(run.Tick, run.Began)
-	case events.RunEnded:
+	if run, is := RunOf(d); is {
 		return cmp.Or(run.Tick, run.Began)
 	}
 	return d.About().At

@@ -2,10 +2,8 @@ package diagnose
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -40,18 +38,20 @@ func upstreamReruns(ctx context.Context, c *operator.Client, f why.Facts) (rerun
 }
 
 // lastRerun returns the run that has completed a job's latest rerun, or zero.
-func lastRerun(ctx context.Context, c *operator.Client, lock string, state control.State) events.RunEnded {
+func lastRerun(ctx context.Context, c *operator.Client, lock string, state control.State) history.Run {
 	if state.Rerun == nil || !state.Rerun.Done {
-		return events.RunEnded{}
+		return history.Run{}
 	}
 	return firstCompletion(ctx, c, lock, history.Query{From: state.Rerun.Tick, To: state.Rerun.Tick, Limit: 10})
 }
 
 // firstCompletion returns the first completed run that a query finds, or zero.
-func firstCompletion(ctx context.Context, c *operator.Client, lock string, q history.Query) (run events.RunEnded) {
+func firstCompletion(ctx context.Context, c *operator.Client, lock string, q history.Query) history.Run {
 	entries, _ := c.History.List(ctx, lock, q)
-	if i := slices.IndexFunc(entries, func(e history.Entry) bool { return isCompletion(e.Detail) }); i >= 0 {
-		run, _ = entries[i].Detail.(events.RunEnded)
+	for _, run := range history.Runs(entries) {
+		if run.Completed() {
+			return run
+		}
 	}
-	return run
+	return history.Run{}
 }

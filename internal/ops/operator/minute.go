@@ -10,12 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/monitor/history"
-	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // tickOfMinute adds the seconds of a rate schedule's tick to a minute. Without them, the time would be another tick,
@@ -114,19 +112,14 @@ func (c *Client) readRuns(ctx context.Context, j catalog.Job, q history.Query) (
 	}
 
 	entries, err := c.History.List(ctx, j.Spec.Name, q)
-	for _, e := range entries {
-		run, _ := e.Detail.(events.RunEnded)
-		if start, is := e.Detail.(events.RunStarted); is { // a crashed run has no other event
-			run = events.RunEnded{Header: start.Header, TickSource: start.TickSource}
-		}
-
-		if run.TickSource == events.KindSchedule || run.TickSource == events.KindRule {
+	for _, run := range history.Runs(entries) {
+		if run.Scheduled() {
 			ticks.delivered = append(ticks.delivered, run.Tick)
 		}
 		if run.Token != 0 && health.CountsAsRun(run) {
 			ticks.started = append(ticks.started, run.Tick)
 		}
-		if run.Outcome == string(singleton.Completed) && !run.Forced {
+		if run.Completed() && !run.Forced {
 			ticks.completed = append(ticks.completed, run.Tick)
 		}
 	}

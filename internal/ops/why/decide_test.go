@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/runner/control"
@@ -48,6 +49,15 @@ func ended(outcome string, more func(*events.RunEnded)) events.RunEnded {
 	return r
 }
 
+// runs returns the runs of start and end events.
+func runs(details ...events.Detail) (all []history.Run) {
+	for _, d := range details {
+		run, _ := history.RunOf(d)
+		all = append(all, run)
+	}
+	return all
+}
+
 // later returns the end event of a later tick's run, whose interval includes the tick under test.
 func later(outcome string, after time.Duration) events.RunEnded {
 	return events.RunEnded{Header: events.Header{Job: "report", Tick: tick2AM.Add(after), At: tick2AM.Add(after)}, Outcome: outcome, Since: tick2AM.Add(-24 * time.Hour)}
@@ -84,9 +94,9 @@ func TestDecide(t *testing.T) {
 		"schedule disabled":                    {func(f *why.Facts) { f.Disabled = true }, why.Disabled, rerun},
 		"no trace":                             {func(*why.Facts) {}, why.NoTrace, rerun},
 		"completed according to the lock item": {func(f *why.Facts) { f.State.Tick = tick2AM }, why.Completed, ""},
-		"completed according to the history":   {func(f *why.Facts) { f.Runs = []events.Detail{ended("completed", nil)} }, why.Completed, ""},
+		"completed according to the history":   {func(f *why.Facts) { f.Runs = runs(ended("completed", nil)) }, why.Completed, ""},
 		"completed after a failure": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("completed", nil), ended("failed", nil)}
+			f.Runs = runs(ended("completed", nil), ended("failed", nil))
 		}, why.Completed, ""},
 		"completed, and a manual run has failed since": {func(f *why.Facts) {
 			f.State.Tick, f.State.Prev = tick2AM, manualRun("failed", "disk full")
@@ -122,7 +132,7 @@ func TestDecide(t *testing.T) {
 			held(f, tick2AM, time.Minute)
 		}, why.Completed, rerun + " --force"},
 		"failed and covered, and a later run has died": {func(f *why.Facts) {
-			f.Runs, f.State.Tick = []events.Detail{ended("failed", nil)}, tick2AM.Add(time.Minute)
+			f.Runs, f.State.Tick = runs(ended("failed", nil)), tick2AM.Add(time.Minute)
 			held(f, time.Time{}, time.Hour)
 		}, why.Failed, "solotick run report"},
 		"died a moment ago, as its dead letter shows": {func(f *why.Facts) {
@@ -142,20 +152,20 @@ func TestDecide(t *testing.T) {
 			f.State.Lease, f.Spec.Timeout = time.Minute, time.Minute
 		}, why.DeadHolder, "solotick release report --reason ..."},
 		"began and never ended": {func(f *why.Facts) {
-			f.Runs = []events.Detail{events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM}, Began: tick2AM.Add(time.Second), LogStream: "s"}}
+			f.Runs = runs(events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM}, Began: tick2AM.Add(time.Second), LogStream: "s"})
 		}, why.Died, rerun},
 		"no end recorded, and a later tick is completed": {func(f *why.Facts) {
-			f.Runs = []events.Detail{events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM}, Began: tick2AM.Add(time.Second), LogStream: "s"}}
+			f.Runs = runs(events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM}, Began: tick2AM.Add(time.Second), LogStream: "s"})
 			f.State.Tick = tick2AM.Add(30 * time.Minute)
 			f.Since = []events.Detail{ended("completed", func(r *events.RunEnded) { r.Tick, r.Since = f.State.Tick, tick2AM })}
 		}, why.Died, rerun + " --force"},
 		"only the lock item has the result": {func(f *why.Facts) {
-			f.Runs = []events.Detail{events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM.Add(2 * time.Second), RequestID: "q"}, Began: tick2AM, TickSource: events.KindManual}}
+			f.Runs = runs(events.RunStarted{Header: events.Header{Tick: tick2AM, At: tick2AM.Add(2 * time.Second), RequestID: "q"}, Began: tick2AM, TickSource: events.KindManual})
 			f.Now = tick2AM.Add(time.Minute)
 			f.Remember(&control.Record{Tick: tick2AM, Started: tick2AM.Add(time.Second), Ended: tick2AM.Add(3 * time.Second), Outcome: "failed", Err: "disk full", RequestID: "q"})
 		}, why.Failed, rerun},
 		"failed, and the retry has died": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("failed", nil)}
+			f.Runs = runs(ended("failed", nil))
 			f.Remember(&control.Record{Tick: tick2AM, Started: tick2AM.Add(11 * time.Minute), RequestID: "q"})
 		}, why.Died, rerun},
 		"queued": {func(f *why.Facts) {
@@ -168,11 +178,11 @@ func TestDecide(t *testing.T) {
 		}, why.Queued, rerun},
 		"queued, and the lock is free": {func(f *why.Facts) { f.State.LastQueued = tick2AM }, why.Queued, rerun},
 		"paused according to the history": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("paused", func(r *events.RunEnded) { r.PausedBy, r.PausedWhy, r.PausedAt = "jane", "moving", pause.At })}
+			f.Runs = runs(ended("paused", func(r *events.RunEnded) { r.PausedBy, r.PausedWhy, r.PausedAt = "jane", "moving", pause.At }))
 			f.State.PauseInEffect, f.State.Paused = true, &pause
 		}, why.Paused, "solotick resume report"},
 		"paused then, resumed since": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("paused", func(r *events.RunEnded) { r.PausedBy = "jane" })}
+			f.Runs = runs(ended("paused", func(r *events.RunEnded) { r.PausedBy = "jane" }))
 		}, why.Paused, rerun},
 		"paused, without a run": {func(f *why.Facts) { f.State.PauseInEffect, f.State.Paused = true, &pause }, why.Paused, "solotick resume report"},
 		"paused for longer than the job catches up": {func(f *why.Facts) {
@@ -189,28 +199,28 @@ func TestDecide(t *testing.T) {
 			f.State.PauseInEffect, f.State.Paused = true, &late
 		}, why.NoTrace, "solotick resume report"},
 		"failed, and paused since": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("failed", nil)}
+			f.Runs = runs(ended("failed", nil))
 			f.State.PauseInEffect, f.State.Paused = true, &pause
 		}, why.Failed, "solotick resume report"},
 		"skipped, and the other run is still running": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", nil)}
+			f.Runs = runs(ended("skipped", nil))
 			held(f, tick2AM.Add(-time.Hour), time.Second)
 		}, why.Skipped, "solotick watch report"},
 		"skipped with the Wait policy": {func(f *why.Facts) {
-			f.Runs, f.Spec.Policy = []events.Detail{ended("skipped", nil)}, job.Wait
+			f.Runs, f.Spec.Policy = runs(ended("skipped", nil)), job.Wait
 			held(f, tick2AM.Add(-time.Hour), time.Second)
 		}, why.Skipped, rerun},
 		"skipped, and a later run is running": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", nil)}
+			f.Runs = runs(ended("skipped", nil))
 			held(f, tick2AM.Add(50*time.Minute), time.Second)
 		}, why.Skipped, "solotick watch report"},
 		"skipped, and the other run has died with a long lease": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", nil)}
+			f.Runs = runs(ended("skipped", nil))
 			held(f, tick2AM.Add(-time.Hour), time.Hour)
 			f.State.Lease = time.Hour
 		}, why.Skipped, "solotick release report --reason ..."},
 		"skipped, job name looks like a flag": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", nil)}
+			f.Runs = runs(ended("skipped", nil))
 			held(f, tick2AM.Add(-time.Hour), time.Second)
 			f.FormatCommand = func(args ...string) string {
 				return strings.Join(slices.Concat([]string{"solotick", args[0]}, args[2:], []string{"--", args[1]}), " ")
@@ -218,18 +228,18 @@ func TestDecide(t *testing.T) {
 		}, why.Skipped, "solotick watch -- report"},
 		"invalid pause record": {func(f *why.Facts) { f.State.PauseInEffect = true }, why.Paused, "solotick pause report --reason ..."},
 		"skipped": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", func(r *events.RunEnded) { r.HeldBy, r.HeldSince = "stream-0", tick2AM.Add(-2*time.Hour) })}
+			f.Runs = runs(ended("skipped", func(r *events.RunEnded) { r.HeldBy, r.HeldSince = "stream-0", tick2AM.Add(-2*time.Hour) }))
 		}, why.Skipped, rerun},
 		"skipped, and too long ago for the next run": {func(f *why.Facts) {
-			f.Runs, f.NextSince = []events.Detail{ended("skipped", nil)}, tick2AM
+			f.Runs, f.NextSince = runs(ended("skipped", nil)), tick2AM
 		}, why.Skipped, rerun},
 		"skipped, covered since": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", func(r *events.RunEnded) { r.HeldBy = "stream-0" })}
+			f.Runs = runs(ended("skipped", func(r *events.RunEnded) { r.HeldBy = "stream-0" }))
 			f.State.Tick = tick2AM.Add(time.Hour)
 			f.Since = []events.Detail{later("failed", time.Minute), later("completed", 2*time.Minute), later("completed", time.Hour)}
 		}, why.Skipped, ""},
 		"skipped, in a gap": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("skipped", nil)}
+			f.Runs = runs(ended("skipped", nil))
 			f.State.Tick = tick2AM.Add(time.Minute)
 			f.Since = []events.Detail{events.Gap{From: tick2AM.Add(-time.Minute), To: tick2AM}}
 		}, why.Skipped, rerun + " --force"},
@@ -237,28 +247,28 @@ func TestDecide(t *testing.T) {
 		"completed over an upstream gap": {func(f *why.Facts) {
 			f.Spec.After, f.State.Tick = "import", tick2AM.Add(24*time.Hour)
 			f.State.Gap = &control.Gap{From: tick2AM.Add(-3 * time.Hour), To: tick2AM.Add(-2 * time.Hour)}
-			f.Runs = []events.Detail{ended("completed", func(r *events.RunEnded) { r.Since = tick2AM.Add(-24 * time.Hour) })}
+			f.Runs = runs(ended("completed", func(r *events.RunEnded) { r.Since = tick2AM.Add(-24 * time.Hour) }))
 		}, why.Gap, rerun + " --force"},
 		"completed after an upstream gap": {func(f *why.Facts) {
 			f.Spec.After, f.State.Tick = "import", tick2AM
 			f.State.Gap = &control.Gap{From: tick2AM.Add(-3 * time.Hour), To: tick2AM.Add(-2 * time.Hour)}
-			f.Runs = []events.Detail{ended("completed", func(r *events.RunEnded) { r.Since = f.State.Gap.To })}
+			f.Runs = runs(ended("completed", func(r *events.RunEnded) { r.Since = f.State.Gap.To }))
 		}, why.Completed, ""},
 		"in a gap, without a run": {func(f *why.Facts) {
 			f.State.Tick = tick2AM.Add(time.Minute)
 			f.Since = []events.Detail{events.Gap{From: tick2AM.Add(-time.Minute), To: tick2AM}}
 		}, why.Gap, rerun + " --force"},
 		"delivered again when it was done": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("duplicate", func(r *events.RunEnded) { r.DoneTick = tick2AM })}
+			f.Runs = runs(ended("duplicate", func(r *events.RunEnded) { r.DoneTick = tick2AM }))
 		}, why.Completed, ""},
 		"duplicate": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("duplicate", func(r *events.RunEnded) { r.HeldBy = "stream-0" })}
+			f.Runs = runs(ended("duplicate", func(r *events.RunEnded) { r.HeldBy = "stream-0" }))
 		}, why.Duplicate, rerun},
 		"a failure outranks a duplicate": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("duplicate", nil), ended("failed", func(r *events.RunEnded) { r.Error = "disk full" })}
+			f.Runs = runs(ended("duplicate", nil), ended("failed", func(r *events.RunEnded) { r.Error = "disk full" }))
 		}, why.Failed, rerun},
 		"superseded": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("superseded", func(r *events.RunEnded) { r.DoneTick = tick2AM.Add(time.Minute) })}
+			f.Runs = runs(ended("superseded", func(r *events.RunEnded) { r.DoneTick = tick2AM.Add(time.Minute) }))
 			f.State.Tick = tick2AM.Add(time.Minute)
 		}, why.Covered, ""},
 		"covered without a run": {func(f *why.Facts) { f.State.Tick = tick2AM.Add(time.Minute) }, why.Covered, ""},
@@ -284,32 +294,32 @@ func TestDecide(t *testing.T) {
 			f.Since = []events.Detail{again}
 		}, why.Unknown, rerun + " --force"},
 		"expired": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("expired", func(r *events.RunEnded) { r.At = tick2AM.Add(2 * time.Hour) })}
+			f.Runs = runs(ended("expired", func(r *events.RunEnded) { r.At = tick2AM.Add(2 * time.Hour) }))
 		}, why.Expired, rerun},
 		"stopped by an operator": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("stopped", func(r *events.RunEnded) { r.StoppedBy = "jane" })}
+			f.Runs = runs(ended("stopped", func(r *events.RunEnded) { r.StoppedBy = "jane" }))
 		}, why.Stopped, rerun},
 		"stopped for a newer tick": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("stopped", func(r *events.RunEnded) { r.StoppedFor = tick2AM.Add(5 * time.Minute) })}
+			f.Runs = runs(ended("stopped", func(r *events.RunEnded) { r.StoppedFor = tick2AM.Add(5 * time.Minute) }))
 		}, why.Stopped, rerun},
 		"failed": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("failed", func(r *events.RunEnded) { r.Error, r.LogStream = "disk full", "stream-1" })}
+			f.Runs = runs(ended("failed", func(r *events.RunEnded) { r.Error, r.LogStream = "disk full", "stream-1" }))
 		}, why.Failed, rerun},
 		"failed a moment ago": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("failed", func(r *events.RunEnded) { r.At = now.Add(-time.Minute) })}
+			f.Runs = runs(ended("failed", func(r *events.RunEnded) { r.At = now.Add(-time.Minute) }))
 		}, why.Failed, "solotick watch report"},
 		"failed a moment ago, run by a person": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("failed", func(r *events.RunEnded) { r.At, r.TickSource = now.Add(-time.Minute), events.KindManual })}
+			f.Runs = runs(ended("failed", func(r *events.RunEnded) { r.At, r.TickSource = now.Add(-time.Minute), events.KindManual }))
 		}, why.Failed, rerun},
 		"failed a moment ago for the last time": {func(f *why.Facts) {
 			last := ended("failed", func(r *events.RunEnded) { r.At = now.Add(-time.Minute) })
-			f.Runs = []events.Detail{last, last, last}
+			f.Runs = runs(last, last, last)
 		}, why.Failed, rerun},
-		"lost":        {func(f *why.Facts) { f.Runs = []events.Detail{ended("lost", nil)} }, why.Lost, rerun},
-		"out of time": {func(f *why.Facts) { f.Runs = []events.Detail{ended("out_of_time", nil)} }, why.OutOfTime, rerun},
-		"blocked":     {func(f *why.Facts) { f.Runs = []events.Detail{ended("blocked", nil)} }, why.Blocked, rerun},
+		"lost":        {func(f *why.Facts) { f.Runs = runs(ended("lost", nil)) }, why.Lost, rerun},
+		"out of time": {func(f *why.Facts) { f.Runs = runs(ended("out_of_time", nil)) }, why.OutOfTime, rerun},
+		"blocked":     {func(f *why.Facts) { f.Runs = runs(ended("blocked", nil)) }, why.Blocked, rerun},
 		"dead letter": {func(f *why.Facts) {
-			f.Runs = []events.Detail{ended("failed", nil)}
+			f.Runs = runs(ended("failed", nil))
 			f.Letter = &why.Letter{Tick: tick2AM, Attempts: 3, Condition: "RetriesExhausted", Error: "disk full"}
 		}, why.DeadLetter, rerun},
 		"dead letter, covered since": {func(f *why.Facts) {
@@ -380,14 +390,14 @@ func TestDecide(t *testing.T) {
 		}, why.Completed, rerun + " --force"},
 		"failed at the cursor of an earlier tick": {func(f *why.Facts) {
 			f.State.Cursor, f.State.CursorTick, f.State.Prev = "row-7", tick2AM.Add(-time.Hour), manualRun("failed", "bad row")
-			f.Runs = []events.Detail{ended("failed", func(r *events.RunEnded) { r.RunsTick, r.Error = f.State.CursorTick, "bad row" })}
+			f.Runs = runs(ended("failed", func(r *events.RunEnded) { r.RunsTick, r.Error = f.State.CursorTick, "bad row" }))
 		}, why.Failed, rerun},
 		"yielded into the dead-letter queue": {func(f *why.Facts) {
 			f.State.Cursor, f.State.CursorTick, f.State.Prev = "row-7", tick2AM, manualRun("out_of_time", "")
 			f.Letter = &why.Letter{Tick: tick2AM, Attempts: 1}
 		}, why.DeadLetter, rerun},
 		"yielded with a cursor": {func(f *why.Facts) {
-			f.State.Cursor, f.State.CursorTick, f.Runs = "row-7", tick2AM, []events.Detail{ended("out_of_time", nil)}
+			f.State.Cursor, f.State.CursorTick, f.Runs = "row-7", tick2AM, runs(ended("out_of_time", nil))
 		}, why.OutOfTime, rerun},
 		"skipped by an operator, without a history": {func(f *why.Facts) {
 			f.State.Tick, f.State.Gap = tick2AM, &control.Gap{From: f.State.Tick, To: tick2AM}

@@ -3,8 +3,8 @@ package why
 import (
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/contract/schedule"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -27,19 +27,16 @@ func (f *Facts) historyLacksRuns() bool {
 	}
 	last := f.State.Prev
 
-	var hasRuns bool
+	runs := history.Runs(f.Recent)
 	var recordedToken int64
-	for _, entry := range f.Recent {
-		switch entry.Detail.(type) {
-		case events.RunStarted, events.RunEnded:
-			event := entry.Detail.About()
-			if !event.At.Before(last.Started) {
-				return false
-			}
-			hasRuns = true
-			recordedToken = max(recordedToken, event.Token)
+	for _, run := range runs {
+		if !run.At.Before(last.Started) {
+			return false
 		}
+		recordedToken = max(recordedToken, run.Token)
 	}
+
+	hasRuns := len(runs) > 0
 	if !hasRuns && len(f.Recent) == MaxRecent { // a backfill's requests can hide the runs
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -29,7 +30,7 @@ func coverageOf(f *Facts) (c coverage) {
 	for _, event := range f.Since { // the events after the tick, oldest first
 		switch event := event.(type) {
 		case events.RunEnded:
-			tick := cmp.Or(event.RunsTick, event.Tick) // RunsTick is set if the run processed another tick than its own
+			tick := history.Run(event).Processed()
 			unknownInterval := event.Forced && event.Since.IsZero()
 			earlierTick := tick.Before(f.Tick)
 			if event.Outcome != string(singleton.Completed) || earlierTick || unknownInterval {
@@ -125,10 +126,7 @@ func copiedProgress(f *Facts) *events.ControlChanged {
 		return nil
 	}
 
-	isLaterRerun := func(event events.Detail) bool {
-		run, ended := event.(events.RunEnded)
-		return ended && run.Forced && run.At.After(c.copied.At)
-	}
+	isLaterRerun := func(run history.Run) bool { return run.Ended() && run.Forced && run.At.After(c.copied.At) }
 	if slices.ContainsFunc(f.Runs, isLaterRerun) {
 		return nil
 	}
@@ -174,24 +172,24 @@ func amongFirstTicks(f *Facts) bool {
 // The sign can outlive the completion, because DynamoDB deletes expired items in any order, a frequent job's gaps
 // are kept longer than its runs, and a new schedule can shorten the retention.
 func historyShowsLoss(f *Facts) bool {
-	unexpired := func(sign events.Detail) bool { return f.Now.Sub(sign.About().At) <= f.Retention }
+	unexpired := func(sign events.Header) bool { return f.Now.Sub(sign.At) <= f.Retention }
 	return slices.ContainsFunc(signsOfLoss(f), unexpired)
 }
 
 // signsOfLoss returns the attempts of a tick without a recorded completion, and the gap that includes the tick. It
-// omits the invocations that were turned away, which a completed tick can also have.
-func signsOfLoss(f *Facts) (signs []events.Detail) {
-	for _, event := range f.Runs {
-		if health.CountsAsRun(event) {
-			signs = append(signs, event)
+// omits the invocations that were rejected, which a completed tick can also have.
+func signsOfLoss(f *Facts) (signs []events.Header) {
+	for _, run := range f.Runs {
+		if health.CountsAsRun(run) {
+			signs = append(signs, run.Header)
 		}
 	}
 
 	if f.FailedRequest != nil && f.FailedRequest.Tick.Equal(f.Tick) {
-		signs = append(signs, *f.FailedRequest)
+		signs = append(signs, f.FailedRequest.Header)
 	}
 	if gap := coverageOf(f).gap; gap != nil {
-		signs = append(signs, *gap)
+		signs = append(signs, gap.Header)
 	}
 	return signs
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 )
 
@@ -36,7 +37,7 @@ func TestCopiedProgressYieldsToOwnEvidence(t *testing.T) {
 	forcedAt := func(at time.Time) func(*Facts) {
 		return func(f *Facts) {
 			copied(3, control.State{})(f)
-			f.Runs = []events.Detail{events.RunEnded{Header: events.Header{Tick: f.Tick, At: at}, Forced: true, Outcome: "failed"}}
+			f.Runs = []history.Run{{Header: events.Header{Tick: f.Tick, At: at}, Forced: true, Outcome: "failed"}}
 		}
 	}
 

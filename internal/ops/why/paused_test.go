@@ -8,6 +8,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/function/trigger"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/why"
 )
 
@@ -30,9 +31,9 @@ func TestTickDroppedByPauseHasNoCauseToFix(t *testing.T) {
 
 // An adopted function fails a tick during a pause, so its event can also be a dead letter.
 func TestPauseExplainsDeadLetter(t *testing.T) {
-	run := events.RunEnded{Header: events.Header{Tick: tick2AM, At: tick2AM, RequestID: "1"}, Outcome: "paused", PausedBy: "ana"}
+	run := history.Run{Header: events.Header{Tick: tick2AM, At: tick2AM, RequestID: "1"}, Outcome: "paused", PausedBy: "ana"}
 	for request, want := range map[string]why.Reason{"1": why.Paused, "2": why.DeadLetter} {
-		f := why.Facts{Runs: []events.Detail{run}, Letter: &why.Letter{Tick: tick2AM, Attempts: 1, RequestID: request}}
+		f := why.Facts{Runs: []history.Run{run}, Letter: &why.Letter{Tick: tick2AM, Attempts: 1, RequestID: request}}
 		f.Spec.Name = "report"
 		f.Tick = tick2AM
 		f.Now = tick2AM.Add(time.Hour)

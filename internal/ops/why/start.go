@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/health"
+	"github.com/solotick/solotick/internal/monitor/history"
 )
 
 // This file explains a job that has no start, and the ticks from before its start.
@@ -86,10 +86,7 @@ func beforeStart(f *Facts) *finding {
 		return nil
 	}
 
-	processed := func(event events.Detail) bool {
-		run, _ := event.(events.RunEnded)
-		return run.Forced || run.Marked
-	}
+	processed := func(run history.Run) bool { return run.Ended() && (run.Forced || run.Marked) }
 	if slices.ContainsFunc(f.Runs, processed) {
 		return nil
 	}
@@ -99,8 +96,7 @@ func beforeStart(f *Facts) *finding {
 
 // waitedForStart diagnoses a tick whose run lacked a start, once the job no longer waits. It returns nil for any other tick.
 func waitedForStart(f *Facts) *finding {
-	run, ended := f.mostRelevantRun().(events.RunEnded)
-	if !ended || !health.Waited(recordOf(run)) {
+	if !health.Waited(recordOf(f.mostRelevantRun())) {
 		return nil
 	}
 

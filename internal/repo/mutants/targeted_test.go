@@ -52,7 +52,7 @@ func targetedMutants() map[target]mutant {
 		{"internal/monitor/discovery", "TestFindReadsFlexibleWindowInMinutes"}: one("discovery reads the flexible window as seconds",
 			"../internal/monitor/discovery/schedule.go", "MaximumWindowInMinutes)) * time.Minute", "MaximumWindowInMinutes)) * time.Second"),
 		{observerDir, "TestUnrecordedCompletionWithLateEventIsNotMissed"}: one("the ledger forgets a completion that the lock lacks",
-			"../internal/monitor/health/ledger_event.go", "e.completes = completes(d)", "e.completes = completes(d) && d.Marked"),
+			"../internal/monitor/health/ledger_event.go", "e.completes = completes(e.run)", "e.completes = completes(e.run) && d.Marked"),
 		{observerDir, "TestFailureAfterCursorEditAlertsAgain"}: one("a cursor edit does not renew the alert",
 			"../internal/monitor/alert/again.go", "resumed, edited := o.Interventions()", "resumed, _ := o.Interventions()\n\tedited := resumed"),
 		{"internal/base/itemloop", "TestNewestDropsOldestKeys"}: one("a full key set keeps its oldest keys",
