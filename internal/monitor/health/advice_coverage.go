@@ -1,6 +1,10 @@
 package health
 
-import "time"
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/base/sametick"
+)
 
 // CoverageCaveat qualifies a claim that a run covers other ticks, because solotick knows a run's interval but not what
 // the handler does with it. An output states the caveat once, however many claims it has.
@@ -8,7 +12,7 @@ const CoverageCaveat = "A run covers earlier ticks only if the handler processes
 
 // MayHaveCovered reports whether the run of a later tick may have covered the given tick.
 func (r Report) MayHaveCovered(tick time.Time) bool {
-	return r.job.CatchesUp() && r.Done.Sub(tick) >= time.Minute // a rule fires at any second of its minute
+	return r.job.CatchesUp() && sametick.Follows(r.Done, tick)
 }
 
 // MayHaveCoveredAfter is like [Report.MayHaveCovered], for the due time that follows a completed tick. If the

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
 
@@ -89,6 +90,6 @@ func (l *ledger) replacedDueNear(m missedTick) (_ missedTick, found bool) {
 	}
 
 	// On a more frequent schedule, the neighboring minute can be another tick.
-	infrequent := recorded.times.covers(recorded.due.Add(lateRule), recorded.due)
-	return recorded, infrequent && m.due.Sub(recorded.due) < lateRule
+	infrequent := recorded.times.covers(recorded.due.Add(sametick.LateRule), recorded.due)
+	return recorded, infrequent && m.due.Sub(recorded.due) < sametick.LateRule
 }

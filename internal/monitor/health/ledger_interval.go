@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -128,7 +129,7 @@ func (v interval) markPaused(ticks tickList, records Records) {
 
 // duringPause reports whether a due time is in a pause, or in the minute before it.
 func duringPause(due, from, to time.Time) bool {
-	return due.After(from.Add(-time.Minute)) && !due.After(to)
+	return !sametick.Follows(from, due) && !due.After(to)
 }
 
 // markBypassedRetries sets mayHaveRun for a failed tick if a tick without a recorded run follows within missedDelay.
@@ -241,7 +242,7 @@ func (v interval) correctSlip(tick time.Time) time.Time {
 	earlier := tick.Add(-time.Minute)
 	usualDelay := v.since.Sub(times.Last(v.since))
 	delayIfSlipped := tick.Sub(times.Last(earlier)) // from the newest due time that is at least a minute old
-	if delayIfSlipped < min(usualDelay+30*time.Second, lateRule) {
+	if delayIfSlipped < min(usualDelay+30*time.Second, sametick.LateRule) {
 		return earlier
 	}
 	return tick

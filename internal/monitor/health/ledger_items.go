@@ -9,6 +9,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 )
@@ -182,7 +183,7 @@ func (l *ledger) coverSkips(rerun history.Run, due time.Time) {
 // firedAfter reports whether a time is a whole minute, and the tick is a later second of that minute.
 func (s storedSkips) firedAfter(minute time.Time) bool {
 	tick := fromMilli(s.Tick)
-	return tick.After(minute) && tick.Truncate(time.Minute).Equal(minute)
+	return tick.After(minute) && sametick.FiredIn(minute, tick)
 }
 
 // copySkips updates the ledger from the lock item, and adds the items of the completed ticks that it lacks.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
 
@@ -62,7 +62,7 @@ func (l *ledger) withoutRerunTicks(entries []history.Entry) []history.Entry {
 		tick := entry.Detail.About().Tick
 		return slices.ContainsFunc(l.Completed, func(ms int64) bool {
 			rerun := fromMilli(ms)
-			return sameMinute(tick, rerun) || tick.Sub(rerun).Abs() < clock.SameFiring
+			return sametick.Minute(tick, rerun) || sametick.Firing(tick, rerun)
 		})
 	})
 }

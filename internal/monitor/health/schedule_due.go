@@ -1,6 +1,10 @@
 package health
 
-import "time"
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/base/sametick"
+)
 
 // A Due is one of a job's due times. Its tick can differ, because a rule fires at any second of its minute.
 type Due struct {
@@ -25,9 +29,9 @@ func (r Report) RecentDue(limit int, unmonitoredSince time.Time) (all []Due) {
 	times := timetable{Schedule: r.times.Schedule}
 	times.every, _ = times.Every()
 	margin := times.earlyMargin()
-	newer := r.at.Add(lateRule + margin)
+	newer := r.at.Add(sametick.LateRule + margin)
 	for due := times.Last(r.at); due.After(since) && len(all) < limit; due = times.Before(due) {
-		d := Due{Time: due, from: due.Add(-margin), until: due.Add(lateRule)}
+		d := Due{Time: due, from: due.Add(-margin), until: due.Add(sametick.LateRule)}
 		if next := newer.Add(-margin); next.Before(d.until) {
 			d.until = next
 		}
@@ -47,7 +51,7 @@ func (r Report) Overrun() (took, interval time.Duration, found bool) {
 	}
 
 	times := r.times.Schedule.From(run.Tick)
-	nextRunLate := r.at.Sub(times.Next(run.Ended)) > lateRule
+	nextRunLate := r.at.Sub(times.Next(run.Ended)) > sametick.LateRule
 	if nextRunLate && !r.Lock.Held() {
 		return 0, 0, false
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
 
@@ -22,7 +23,7 @@ func (t *timetable) crowdedIn(entries []history.Entry) (crowded crowdedTicks) {
 	for i := 1; i < len(delivered); i++ {
 		earlier, later := delivered[i-1], delivered[i]
 		distance := later.Sub(earlier).Round(time.Minute)
-		if distance == 0 || sameMinute(earlier, later) { // both belong to one delivery
+		if distance == 0 || sametick.Minute(earlier, later) { // both belong to one delivery
 			continue
 		}
 		earlierDue := t.from(earlier).Last(earlier)
@@ -44,5 +45,5 @@ func (c crowdedTicks) replaces(m missedTick) bool {
 	// Only the first crowded tick from the earliest possible delivery on is a candidate.
 	earliestDelivery := m.due.Add(-m.times.earlyMargin())
 	i, _ := slices.BinarySearchFunc(c, earliestDelivery, time.Time.Compare)
-	return i < len(c) && c[i].Sub(m.due) < lateRule && m.times.covers(c[i], m.due)
+	return i < len(c) && sametick.Punctual(m.due, c[i]) && m.times.covers(c[i], m.due)
 }

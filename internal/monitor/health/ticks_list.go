@@ -3,6 +3,8 @@ package health
 import (
 	"slices"
 	"time"
+
+	"github.com/solotick/solotick/internal/base/sametick"
 )
 
 // A missedTick is a due time that no run has completed. It keeps its timetable, so that it outlives
@@ -33,8 +35,7 @@ func (m missedTick) isOpen() bool { return m.passed.IsZero() }
 // restarted the rate, so that m was never due.
 func (m missedTick) delivers(tick time.Time) bool {
 	mayHaveRestarted := m.times.every > 0 && m.cause == ""
-	punctual := tick.Sub(m.due) < lateRule
-	return m.times.covers(tick, m.due) && (mayHaveRestarted || punctual)
+	return m.times.covers(tick, m.due) && (mayHaveRestarted || sametick.Punctual(m.due, tick))
 }
 
 // A tickList is sorted by due time.
@@ -84,7 +85,7 @@ func (l tickList) indexOfSameDue(m missedTick) int {
 		if m.times.fingerprint == "" {
 			margin = l[i].times.earlyMargin()
 		}
-		if sameMinute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= margin {
+		if sametick.Minute(l[i].due, m.due) || l[i].due.Sub(m.due).Abs() <= margin {
 			return i
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -70,7 +71,7 @@ func (m MissedTicks) Includes(tick time.Time) bool {
 	if tick.Before(m.First) {
 		return t.covers(tick, m.First)
 	}
-	lateDelivery := t.covers(tick, m.Last) && tick.Sub(m.Last) < lateRule
+	lateDelivery := t.covers(tick, m.Last) && sametick.Punctual(m.Last, tick)
 	return !tick.After(m.Last) || lateDelivery
 }
 

@@ -6,14 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/contract/overdue"
 	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
-
-// lateRule is how long after its due time a rule's tick can be: its own minute, and one more.
-const lateRule = 2 * time.Minute
 
 // A timetable matches the ticks of an adopted function to its due times. They differ, because a rule
 // fires at any second of its minute and a manual run can have any tick.
@@ -68,20 +65,12 @@ func (t *timetable) drift(a, b time.Time) time.Duration {
 // because only a rate has a phase.
 func (t *timetable) inPhase(a, b time.Time) bool { return t.every == 0 || t.aligned(a, b) }
 
-// covers reports whether a tick belongs to a due time: it is at or after that time and before the next one. For a
-// rate, both limits move back by [timetable.earlyMargin], because its ticks can be early.
-//
-// Without a schedule, both times must be in one minute, or the tick must be less than 30 seconds early.
+// covers reports whether a tick belongs to a due time of the timetable.
 func (t *timetable) covers(tick, due time.Time) bool {
 	if t.fingerprint == "" {
-		slightlyEarly := tick.Before(due) && due.Sub(tick) < clock.SameFiring // due can be a delivery in the next minute
-		return sameMinute(tick, due) || slightlyEarly
+		return sametick.Unscheduled(due, tick)
 	}
-	withMargin := tick.Add(t.earlyMargin())
-	nextDue := t.from(due).Next(due)
-	beforeNext := nextDue.IsZero() || withMargin.Before(nextDue)
-	reachesDue := !withMargin.Before(due)
-	return reachesDue && beforeNext
+	return sametick.InPeriod(due, t.from(due).Next(due), tick, t.earlyMargin())
 }
 
 // between returns the due times in (after, last].
@@ -123,16 +112,16 @@ func (t *timetable) series(first, last time.Time, limit int) iter.Seq[tickSeries
 	}
 }
 
-// dueTimeOf returns the due time of a scheduled tick. If no due time precedes the tick within [lateRule], the
+// dueTimeOf returns the due time of a scheduled tick. If no due time precedes the tick within [sametick.LateRule], the
 // tick comes from another schedule. It is then its own due time, with an empty timetable.
 func (t *timetable) dueTimeOf(tick time.Time) missedTick {
-	if due := t.from(tick).Last(tick); !due.IsZero() && tick.Sub(due) < lateRule {
+	if due := t.from(tick).Last(tick); !due.IsZero() && tick.Sub(due) < sametick.LateRule {
 		return missedTick{due: due, times: t}
 	}
 	return missedTick{due: tick, times: &timetable{}}
 }
 
-// explains reports whether the timetable can have delivered a tick: a due time precedes the tick within [lateRule].
+// explains reports whether the timetable can have delivered a tick: a due time precedes the tick within [sametick.LateRule].
 // A rate explains any tick, because its due times are counted from that tick.
 func (t *timetable) explains(tick time.Time) bool { return t.dueTimeOf(tick).times == t }
 

@@ -17,8 +17,6 @@ func earliest(times ...time.Time) time.Time {
 	return slices.MinFunc(times, time.Time.Compare)
 }
 
-func sameMinute(a, b time.Time) bool { return a.Truncate(time.Minute).Equal(b.Truncate(time.Minute)) }
-
 // sameSecond reports whether two times are less than a second apart. Stored gaps are rounded to seconds.
 func sameSecond(a, b time.Time) bool { return a.Sub(b).Abs() < time.Second }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/cut"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 )
@@ -99,13 +100,12 @@ func (l *ledger) limitIgnored(now time.Time) {
 }
 
 // coverIgnored marks the errors that a completed rerun has repaired: those of its tick and of the earlier
-// ticks in its interval, unless the error is newer than the rerun. Ticks are compared with a tolerance of a
-// minute, because a rule fires at any second.
+// ticks in its interval, unless the error is newer than the rerun.
 func (l *ledger) coverIgnored(rerun history.Run, tick time.Time) {
 	for i, stored := range l.Ignored {
 		errorTick := fromMilli(stored.Tick)
-		inInterval := !rerun.Since.IsZero() && errorTick.Sub(rerun.Since) >= time.Minute && errorTick.Before(tick)
-		covered := inInterval || sameMinute(errorTick, tick)
+		inInterval := !rerun.Since.IsZero() && sametick.Follows(errorTick, rerun.Since) && errorTick.Before(tick)
+		covered := inInterval || sametick.Minute(errorTick, tick)
 		rerunIsNewer := rerun.At.UnixMilli() > stored.At
 		if covered && rerunIsNewer {
 			l.Ignored[i].Rerun = rerun.At.UnixMilli()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/runner/control"
 )
 
@@ -53,9 +54,9 @@ func (l *ledger) coverGaps(since, tick time.Time) {
 	var remaining []storedGap
 	for _, g := range l.Gaps {
 		from, to := fromMilli(g.From), fromMilli(g.To)
-		startsAfterGapStart := since.Sub(from) >= time.Minute // a rule fires at any second of its minute
-		endsBeforeGap := tick.Sub(from) <= time.Second        // a gap is rounded to seconds
-		endsInsideGap := tick.Before(to.Truncate(time.Minute))
+		startsAfterGapStart := sametick.Follows(since, from)
+		endsBeforeGap := tick.Sub(from) <= time.Second // a gap is rounded to seconds
+		endsInsideGap := sametick.LaterMinute(to, tick)
 		switch {
 		case startsAfterGapStart, endsBeforeGap:
 			remaining = append(remaining, g)

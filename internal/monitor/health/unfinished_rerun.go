@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/runner/control"
 )
 
@@ -26,7 +27,7 @@ func (r Report) redoEntries(others []Entry) (entries []Entry) {
 // time may differ from the tick by less than a minute.
 func (e Entry) RerunsOnly(tick time.Time) bool {
 	rerunsOneTick := e.Remedy.Action == ForceTick || e.Remedy.Action == RetrySkipped
-	targetsTick := e.Remedy.Last.Sub(tick).Abs() < time.Minute
+	targetsTick := sametick.Near(e.Remedy.Last, tick)
 	return rerunsOneTick && e.Includes(tick) && targetsTick
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/solotick/solotick/internal/base/sametick"
 )
 
 // This file finds ranges of ticks that one command can close. A closure hides all work in its range, so a range
@@ -32,7 +34,7 @@ func (c Closure) overlaps(e Entry) bool {
 	if e.GroupsSkips() {
 		return slices.ContainsFunc(e.skippedTicks(), c.Includes)
 	}
-	return !e.First.After(c.end()) && !e.Last.Before(c.First.Truncate(time.Minute))
+	return !e.First.After(c.end()) && !sametick.LaterMinute(c.First, e.Last)
 }
 
 // GroupsSkips reports whether the entry has the skipped items of several ticks.

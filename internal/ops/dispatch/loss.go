@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/runner/control"
@@ -107,7 +108,7 @@ func (b *Backfill) includes(lost loss, listed Listed, covered Coverage) bool {
 	}
 
 	// A manual tick is between two due times. Within a minute of the start, it can be a rule's previous tick.
-	betweenTicks := lost.tick.Sub(covered.Since) >= time.Minute && lost.tick.Before(covered.Tick)
+	betweenTicks := sametick.Follows(lost.tick, covered.Since) && lost.tick.Before(covered.Tick)
 	return betweenTicks && (b.isRange || lost.ignoredError)
 }
 

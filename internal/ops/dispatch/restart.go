@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/monitor/history"
@@ -37,7 +38,7 @@ func RestartWarning(ctx context.Context, c *operator.Client, j catalog.Job, run 
 	}
 
 	first, last := ticks[0], ticks[len(ticks)-1]
-	q := history.Query{From: first.Truncate(time.Minute), To: last.Add(withinMinute), Limit: repeatEntries}
+	q := history.Query{From: first.Truncate(time.Minute), To: last.Add(sametick.Spread), Limit: repeatEntries}
 	if j.CatchesUp() && lock.Tick.Before(q.From) { // the run also covers the earlier uncompleted ticks
 		q.From = lock.Tick
 	}

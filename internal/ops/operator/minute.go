@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/contract/schedule"
 	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/monitor/health"
@@ -25,7 +26,7 @@ func (c *Client) tickOfMinute(ctx context.Context, j catalog.Job, minute, now ti
 	}
 
 	s, lockErr := c.Look(ctx, j.Spec.Name)
-	runs, historyErr := c.readRuns(ctx, j, history.Query{From: minute, To: EndOfPrecision(minute)})
+	runs, historyErr := c.readRuns(ctx, j, history.Query{From: minute, To: sametick.EndOfPrecision(minute)})
 	runs.completed = append(runs.completed, s.Tick) // the history can lag behind the lock
 	runs.started = append(runs.started, health.LastRun(s).Tick)
 	tick := firstInMinute(minute, runs.completed, runs.delivered, runs.started, s.Waiters)
@@ -49,7 +50,7 @@ func (c *Client) dueInMinute(ctx context.Context, j catalog.Job, minute, now tim
 		return minute, err
 	}
 
-	tick := due.Last(EndOfPrecision(minute))
+	tick := due.Last(sametick.EndOfPrecision(minute))
 	if tick.Before(minute) || tick.After(now) {
 		return minute, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -137,7 +138,7 @@ func copiedProgress(f *Facts) *events.ControlChanged {
 // copied. The old rule can have fired later in the tick's minute.
 func completedByOldJob(f *Facts) bool {
 	copied := copiedProgress(f)
-	return copied != nil && copied.Tick.Truncate(time.Minute).Equal(f.Tick.Truncate(time.Minute))
+	return copied != nil && sametick.Minute(copied.Tick, f.Tick)
 }
 
 // outlivedHistory reports whether the tick is so old that its runs may have expired, and the lock item cannot say

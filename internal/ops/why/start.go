@@ -3,8 +3,8 @@ package why
 import (
 	"fmt"
 	"slices"
-	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/monitor/history"
 )
@@ -58,7 +58,7 @@ func copyProgress(f *Facts, _ summary) []Step {
 	}
 
 	if f.Start != nil && f.State.Moved == nil {
-		oldJobLacksTick := f.Tick.Sub(f.Start.Predecessor.Tick) >= time.Minute // a rule fires at any second
+		oldJobLacksTick := sametick.Follows(f.Tick, f.Start.Predecessor.Tick)
 		if oldJobLacksTick && !f.Tick.After(f.Now) {
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -26,7 +27,7 @@ type Target struct {
 
 // TargetOf returns the target of a rerun of the interval (since, tick].
 func TargetOf(since, tick time.Time) Target {
-	return Target{Tick: tick, Follows: !since.Before(minuteOf(tick))}
+	return Target{Tick: tick, Follows: !sametick.LaterMinute(tick, since)}
 }
 
 // Is reports whether two reruns repeat the same tick. A rule fires at any second, so a command that cannot
@@ -35,7 +36,7 @@ func (t Target) Is(other Target) bool {
 	return t.Tick.Equal(other.Tick) || t.isDueAt(other.Tick) || other.isDueAt(t.Tick)
 }
 
-func (t Target) isDueAt(due time.Time) bool { return !t.Follows && minuteOf(t.Tick).Equal(due) }
+func (t Target) isDueAt(due time.Time) bool { return !t.Follows && sametick.FiredIn(due, t.Tick) }
 
 // Redo is a tick whose forced rerun has started and not completed.
 type Redo struct {
@@ -84,8 +85,6 @@ func (l RedoList) Without(t Target) RedoList {
 // WithoutInterval removes the ticks of the interval (since, tick].
 func (l RedoList) WithoutInterval(since, tick time.Time) RedoList {
 	return slices.DeleteFunc(l.Without(TargetOf(since, tick)), func(r Redo) bool {
-		return minuteOf(r.Tick).After(since) && r.Tick.Before(tick)
+		return sametick.LaterMinute(r.Tick, since) && r.Tick.Before(tick)
 	})
 }
-
-func minuteOf(tick time.Time) time.Time { return tick.Truncate(time.Minute) }

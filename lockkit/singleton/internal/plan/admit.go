@@ -6,6 +6,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/lockitem"
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/runner/wire"
 )
 
@@ -41,7 +42,7 @@ func (c Claim) noteFiring(chain *wire.Chain) time.Time {
 	at := c.Delivery.Time
 	switch {
 	case !c.fromRule():
-	case isSameFiring(at, chain.Fired), at.Truncate(time.Minute).Equal(chain.Fired):
+	case sametick.Firing(at, chain.Fired), sametick.FiredIn(chain.Fired, at):
 		return chain.Fired
 	case at.After(chain.Fired):
 		chain.Fired = at
