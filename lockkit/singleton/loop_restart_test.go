@@ -98,7 +98,7 @@ func TestRetryAfterYield(t *testing.T) {
 		"is reported in a partition": {
 			play: func(y *story) {
 				y.deliver(splitJob, dueOn(2), byPartition(returnsNil, retrying(yields(y))))
-				if i := y.look("job").Ignored; i == nil || !itemloop.WasCalledAfterYield(i.Err) {
+				if i := y.look("job").Ignored; i == nil || i.Kind() != itemloop.RestartedAfterYield {
 					y.T.Errorf("got the record %+v, want a retry after a yield", i)
 				}
 			},

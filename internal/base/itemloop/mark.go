@@ -43,25 +43,3 @@ func IsRefused(cursor string) bool { return cursor == Refused }
 
 // IsMark reports whether a cursor is a mark instead of a position.
 func IsMark(cursor string) bool { return IsFinished(cursor) || IsRefused(cursor) }
-
-// RanEarly precedes the text of a loop's error that the handler ignored, in a run that therefore failed. The
-// text is stored, so it must not change. Earlier releases completed such a tick, and stored only the error.
-const RanEarly = "later code ran despite: "
-
-// HasRanEarly reports whether the text of an ignored error has [RanEarly]. A partition's number can come first.
-func HasRanEarly(text string) bool { return strings.Contains(text, RanEarly) }
-
-// CalledAgain precedes the text of an ignored error after which the handler called its loop again. The
-// text is stored, so it must not change.
-const CalledAgain = "the loop restarted after: "
-
-// WasCalledAgain reports whether the text of an ignored error has [CalledAgain]. A partition's number can
-// come first.
-func WasCalledAgain(text string) bool { return strings.Contains(text, CalledAgain) }
-
-// CalledAfterYield is the text of the ignored error of a handler that called its loop again after a yield.
-// It is stored, so it must not change.
-const CalledAfterYield = CalledAgain + "a yield; finished pages may be cleared, so first deploy without the retry"
-
-// WasCalledAfterYield is like [WasCalledAgain], for [CalledAfterYield].
-func WasCalledAfterYield(text string) bool { return strings.Contains(text, CalledAfterYield) }

@@ -37,7 +37,7 @@ const clearedText = "see the history"
 
 // clearText keeps only the mark of a restarted loop, without which the error's incident would be resolved.
 func (e *storedError) clearText() {
-	if itemloop.WasCalledAgain(e.Err) {
+	if itemloop.KindOfIgnored(e.Err, e.AfterCommit).IsRestart() {
 		e.Err = itemloop.CalledAgain + clearedText
 	} else {
 		e.Err = ""
