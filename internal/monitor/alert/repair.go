@@ -89,7 +89,7 @@ func (r Record) withRepair(o Observation, before State) Record {
 	r.Reason = "its incomplete ticks were rerun or closed"
 
 	unclosed := o
-	unclosed.Closures = nil
+	unclosed.Report = o.WithClosureList(nil)
 	for _, entry := range unclosed.pagingEntries(from) {
 		if closure, found := o.Closures.Of(entry.Last); found {
 			r.subject = closed

@@ -117,8 +117,8 @@ func (o *Observer) unrecordedTicks(ctx context.Context, p polledJob, from, until
 		return nil, err
 	}
 
-	p.Closures, err = o.Records.Closures(ctx, p.job.Spec.Name) // the check has read them only if the job lists work
-	return p.Unrecorded(entries, from, until), err
+	closures, err := o.Records.Closures(ctx, p.job.Spec.Name) // the check has read them only if the job lists work
+	return p.WithClosureList(closures).Unrecorded(entries, from, until), err
 }
 
 // sendUnrecorded sends the notice and then clears the stored outage, unless a concurrent check has done so.

@@ -69,9 +69,8 @@ func (o *Observer) withLostWork(ctx context.Context, c *check, p polledJob) poll
 	var historyErr error
 	in.Evidence, historyErr = o.Records.ReadForCheck(ctx, in, c.mayHaveLostWork(p))
 	p.Report = health.Assess(in)
-	overdueWithoutLock := p.Cause != "" && p.Failure == "" && !p.Lock.Exists
-	if overdueWithoutLock && historyErr != nil {
-		p.Cause = "its lock item is missing and its history could not be read, so the tick may have completed before the item was deleted"
+	if historyErr != nil {
+		p.Report = p.WithMissingHistory()
 	}
 
 	switch {
