@@ -65,7 +65,7 @@ func TestArbitraryTextStaysText(t *testing.T) {
 	for range 200 {
 		r := Record{Job: overdue.JobEntry{Name: arbitrary()}, State: Failing, Reason: arbitrary()}
 		if random.IntN(3) == 0 {
-			r = []Record{r.Disappear(), r.Lose(Loss{Reason: arbitrary(), Bypassed: true, Confirmed: true})}[random.IntN(2)]
+			r = []Record{r.Disappear(), r.Lose(TriggerLoss{Reason: arbitrary(), Bypassed: true, Confirmed: true})}[random.IntN(2)]
 		}
 		batch := slices.Repeat([]Record{r}, []int{1, 1, 50}[random.IntN(3)])
 		text, title, description := publish(t, batch...)

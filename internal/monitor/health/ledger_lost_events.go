@@ -31,15 +31,15 @@ func (r Report) WithLostEvents(entries []history.Entry) Report {
 		return r
 	}
 
-	lost := r.hiddenTicks(entries)
+	lost := r.findUnproven(entries)
 	r.EventsLost = len(lost) > 0
 	r.unproven = merge(r.unproven, lost)
 	return r
 }
 
-// UnrecordedQuery returns the history that [Report.Unrecorded] needs. It reports false if the observer does not track
+// UnprovenQuery returns the history that [Report.UnprovenInOutage] needs. It reports false if the observer does not track
 // the job's missed ticks, or if no tick can have been due in the outage.
-func (r Report) UnrecordedQuery(from, until time.Time) (_ history.Query, needed bool) {
+func (r Report) UnprovenQuery(from, until time.Time) (_ history.Query, needed bool) {
 	if !r.TracksMissed() || !r.Done.After(r.uncheckedSince(from)) {
 		return history.Query{}, false
 	}
@@ -53,10 +53,10 @@ func (r Report) UnrecordedQuery(from, until time.Time) (_ history.Query, needed 
 	return history.Query{Limit: min(ticks.count()*entriesPerTick+margin, limit)}, dueInOutage || mayHaveMoved
 }
 
-// Unrecorded returns the ticks that an outage of the observer has left without a recorded completion, and that are
+// UnprovenInOutage returns the ticks that an outage of the observer has left without a recorded completion, and that are
 // neither listed nor closed. They may have run. The arguments from and until are the checks before and after the outage.
-func (r Report) Unrecorded(entries []history.Entry, from, until time.Time) []MissedTicks {
-	_, ticks := r.hiddenTicks(entries).splitAfter(r.uncheckedSince(from))
+func (r Report) UnprovenInOutage(entries []history.Entry, from, until time.Time) []MissedTicks {
+	_, ticks := r.findUnproven(entries).splitAfter(r.uncheckedSince(from))
 	ticks, _ = ticks.splitAfter(until)
 	return r.withoutClosed(ticks).ranges("", CauseFailed, CauseSkipped)
 }
@@ -67,9 +67,9 @@ func (r Report) uncheckedSince(check time.Time) time.Time {
 	return r.retryCutoff()
 }
 
-// UnrecordedText names the result of [Report.Unrecorded], as in "2 ticks: A to B". If there are many ranges, it names
+// UnprovenText names the result of [Report.UnprovenInOutage], as in "2 ticks: A to B". If there are many ranges, it names
 // only the first and the last tick.
-func UnrecordedText(ranges []MissedTicks) string {
+func UnprovenText(ranges []MissedTicks) string {
 	count, _ := CountMissed(ranges)
 	if count == 1 {
 		return "1 tick: " + ranges[0].span()
@@ -85,8 +85,8 @@ func UnrecordedText(ranges []MissedTicks) string {
 	return fmt.Sprintf("%d ticks: %s", count, strings.Join(spans, ", "))
 }
 
-// hiddenTicks applies the completions in the entries again, and returns the missed ticks that the job does not list.
-func (r Report) hiddenTicks(entries []history.Entry) packedTicks {
+// findUnproven applies the completions in the entries again, and returns the missed ticks that the job does not list.
+func (r Report) findUnproven(entries []history.Entry) packedTicks {
 	neverPaused := r.watched // otherwise a later pause would explain every tick
 	neverPaused.Since = neverPaused.Changed
 	neverPaused.Paused = false

@@ -100,7 +100,7 @@ func (o *Observer) findChanges(ctx context.Context, c *check) (ch changes) {
 	}
 	byName := func(a, b lostJob) int { return cmp.Compare(a.record.Name(), b.record.Name()) }
 	for _, lost := range slices.SortedFunc(maps.Values(c.lost), byName) {
-		after := lost.record.Lose(lost.Loss)
+		after := lost.record.Lose(lost.TriggerLoss)
 		ch.add(alert.Update{Before: lost.record, After: after, Alerts: after.NeedsAlert(lost.record), At: time.Now()})
 	}
 	for _, before := range c.gone {

@@ -97,7 +97,7 @@ func (o *Observer) findUnrecorded(ctx context.Context, c *check, from, until tim
 		case errs[i] != nil:
 			part.Ticks = "its records cannot be read, so check all its ticks: " + errs[i].Error()
 		case len(found[i]) > 0:
-			part.Ticks = health.UnrecordedText(found[i])
+			part.Ticks = health.UnprovenText(found[i])
 		default:
 			continue
 		}
@@ -107,18 +107,18 @@ func (o *Observer) findUnrecorded(ctx context.Context, c *check, from, until tim
 }
 
 func (o *Observer) unrecordedTicks(ctx context.Context, p polledJob, from, until time.Time) ([]health.MissedTicks, error) {
-	q, needed := p.UnrecordedQuery(from, until)
+	q, needed := p.UnprovenQuery(from, until)
 	if p.err != nil || !needed {
 		return nil, p.err
 	}
 
 	entries, err := o.History.List(ctx, p.job.Spec.Name, q)
-	if err != nil || len(p.Unrecorded(entries, from, until)) == 0 {
+	if err != nil || len(p.UnprovenInOutage(entries, from, until)) == 0 {
 		return nil, err
 	}
 
 	closures, err := o.Records.Closures(ctx, p.job.Spec.Name) // the check has read them only if the job lists work
-	return p.WithClosureList(closures).Unrecorded(entries, from, until), err
+	return p.WithClosureList(closures).UnprovenInOutage(entries, from, until), err
 }
 
 // sendUnrecorded sends the notice and then clears the stored outage, unless a concurrent check has done so.

@@ -17,23 +17,23 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// A loss is a completed tick that is listed with skipped items, an ignored error or both.
-type loss struct {
+// An incompleteTick is a completed tick that is listed with skipped items, an ignored error or both.
+type incompleteTick struct {
 	tick         time.Time
-	since        time.Time // see [health.Report.StartOfLoss]
+	since        time.Time // see [health.Report.IncompleteSince]
 	ignoredError bool
 	items        []events.SkippedItem
 	unrecorded   int // the number of further skipped items
 }
 
-// lossesIn returns a report's losses, oldest first.
-func lossesIn(r health.Report) (losses []loss) {
-	of := func(tick time.Time) *loss {
-		i, found := slices.BinarySearchFunc(losses, tick, func(l loss, t time.Time) int { return l.tick.Compare(t) })
+// incompleteIn returns a report's incomplete ticks, oldest first.
+func incompleteIn(r health.Report) (incomplete []incompleteTick) {
+	of := func(tick time.Time) *incompleteTick {
+		i, found := slices.BinarySearchFunc(incomplete, tick, func(l incompleteTick, t time.Time) int { return l.tick.Compare(t) })
 		if !found {
-			losses = slices.Insert(losses, i, loss{tick: tick, since: r.StartOfLoss(tick)})
+			incomplete = slices.Insert(incomplete, i, incompleteTick{tick: tick, since: r.IncompleteSince(tick)})
 		}
-		return &losses[i]
+		return &incomplete[i]
 	}
 
 	for _, e := range r.Unfinished().All() {
@@ -48,21 +48,21 @@ func lossesIn(r health.Report) (losses []loss) {
 			}
 		}
 	}
-	return losses
+	return incomplete
 }
 
-// selectedLoss returns the oldest loss of the selected ticks, or nil.
-func (l Listed) selectedLoss() *loss {
-	i := slices.IndexFunc(l.losses, func(lost loss) bool { return l.selects(lost.tick) })
+// selectedIncomplete returns the oldest selected tick that is incomplete, or nil.
+func (l Listed) selectedIncomplete() *incompleteTick {
+	i := slices.IndexFunc(l.incomplete, func(lost incompleteTick) bool { return l.selects(lost.tick) })
 	if i < 0 {
 		return nil
 	}
-	return &l.losses[i]
+	return &l.incomplete[i]
 }
 
-// selectTickOfLoss replaces a single due time with the tick of its loss, if only the list still has the second at which
+// selectIncompleteTick replaces a single due time with its incomplete tick, if only the list still has the second at which
 // the rule fired. A rerun of the due time would remove the entry, but omit the last seconds of its interval.
-func (b *Backfill) selectTickOfLoss(ctx context.Context, s control.State) {
+func (b *Backfill) selectIncompleteTick(ctx context.Context, s control.State) {
 	due := b.Ticks[0]
 	if b.isRange || b.resumed || !b.Job.HasRule() || !b.Job.CatchesUp() || due.Second() != 0 {
 		return
@@ -73,20 +73,20 @@ func (b *Backfill) selectTickOfLoss(ctx context.Context, s control.State) {
 		return
 	}
 
-	if lost := ListedFor(ctx, b.client, b.Job, b.Ticks).selectedLoss(); lost != nil {
+	if lost := ListedFor(ctx, b.client, b.Job, b.Ticks).selectedIncomplete(); lost != nil {
 		b.Ticks = []time.Time{lost.tick}
 	}
 }
 
-// checkLosses rejects a rerun that includes the tick of a loss, but starts after that tick's stored start.
+// checkIncomplete rejects a rerun that includes an incomplete tick, but starts after that tick's stored start.
 // It accepts a resumed rerun, whose first command has covered the earlier ticks.
-func (b *Backfill) checkLosses(ctx context.Context, covered Coverage) error {
+func (b *Backfill) checkIncomplete(ctx context.Context, covered Coverage) error {
 	if b.resumed || b.Retries() {
 		return nil
 	}
 
 	listed := ListedFor(ctx, b.client, b.Job, b.Ticks) // the prompt reports an unreadable list
-	for _, lost := range listed.losses {
+	for _, lost := range listed.incomplete {
 		if lost.since.IsZero() || !lost.since.Before(covered.Since) || !b.includes(lost, listed, covered) {
 			continue
 		}
@@ -100,9 +100,9 @@ func (b *Backfill) checkLosses(ctx context.Context, covered Coverage) error {
 	return nil
 }
 
-// includes reports whether the backfill must cover the whole interval of a loss. For a single tick, that is so only for
-// an earlier tick's ignored error, which the rerun removes. [Backfill.startOf] handles the tick's own loss.
-func (b *Backfill) includes(lost loss, listed Listed, covered Coverage) bool {
+// includes reports whether the backfill must cover the whole interval of an incomplete tick. For a single tick, that is
+// so only for an earlier tick's ignored error, which the rerun removes. [Backfill.startOf] handles the selected tick.
+func (b *Backfill) includes(lost incompleteTick, listed Listed, covered Coverage) bool {
 	if listed.selects(lost.tick) {
 		return b.isRange
 	}
@@ -112,16 +112,16 @@ func (b *Backfill) includes(lost loss, listed Listed, covered Coverage) bool {
 	return betweenTicks && (b.isRange || lost.ignoredError)
 }
 
-// unknownStart returns an error that follows the given text, and says how to repair a loss whose start is unknown.
-func (b *Backfill) unknownStart(ctx context.Context, text string, lost loss) error {
+// unknownStart returns an error that follows the given text, and says how to repair a tick whose start is unknown.
+func (b *Backfill) unknownStart(ctx context.Context, text string, lost incompleteTick) error {
 	problem := fmt.Sprintf("%s: no record shows where the interval of tick %s started, and it may have covered earlier ticks",
 		text, show.Moment(lost.tick, operator.Zone(b.Job)))
 	return operator.WithSteps(problem, b.repairSteps(ctx, lost), b.FormatCommand)
 }
 
-// repairSteps returns the commands for a loss whose start is unknown. Skipped items get no range, because it would
+// repairSteps returns the commands for a tick whose start is unknown. Skipped items get no range, because it would
 // repeat the tick's other items with other idempotency keys.
-func (b *Backfill) repairSteps(ctx context.Context, lost loss) []health.Step {
+func (b *Backfill) repairSteps(ctx context.Context, lost incompleteTick) []health.Step {
 	closing := health.Step{Args: append([]string{"progress", b.Job.Spec.Name}, health.Entry{First: lost.tick, Last: lost.tick}.CloseFlags()...)}
 	if !lost.ignoredError {
 		items := show.Skipped(lost.items)
