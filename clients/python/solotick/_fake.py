@@ -61,15 +61,8 @@ class FakeRun(Run):
     ) -> None:
         if yield_after is not None and yield_after < 1:
             raise ValueError(f"invalid yield_after {yield_after}: must be at least 1")
-        self._start = "known"
-        self._fresh = self._whole_rerun = False
-        self.tick = tick
-        self.since = since
-        self.cursor = cursor
-        self.token = token
-        self.partition = partition
-        self.partitions = partitions
-        self.final = final
+
+        super().__init__(tick=tick, since=since, cursor=cursor, token=token, partition=partition, partitions=partitions, final=final)
         self.yield_after = yield_after
         self.loop_finished = loop_finished
         self.max_cursor = _MAX_CURSOR if max_cursor is None else max_cursor
