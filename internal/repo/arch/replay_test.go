@@ -103,7 +103,7 @@ func fakeRepository(t *testing.T, extra map[string]string) string {
 		"integration/go.mod": "module example.com/fake/integration\ngo 1.26\n",
 		"integration/p.go":   "package p",
 	}
-	for _, name := range []string{"Makefile", ".ci/checks.mk", ".ci/replay.awk"} {
+	for _, name := range []string{"Makefile", ".ci/checks.mk", ".ci/failures.awk", ".ci/replay.awk"} {
 		files[name] = readFile(t, name)
 	}
 	maps.Copy(files, extra)
