@@ -16,6 +16,7 @@ import (
 
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -114,6 +115,7 @@ func TestDatesPrintsSummary(t *testing.T) {
 }
 
 func TestCrashesFollowsYields(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	o, _, response := jobOptions(t, "yield")
 	if ok, err := Crashes(t.Context(), o, noQuestion); !ok || err != nil || !strings.Contains(response.String(), "1 of 1, TransactWriteItems in stock") {

@@ -25,6 +25,7 @@ func TestCrashesWarnsOfPartitionsLastAndKeepsResult(t *testing.T) {
 }
 
 func TestComparisonFindsLostAndRepeatedWork(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	for _, c := range []struct {
 		mode           string

@@ -3,6 +3,8 @@ package invoke
 import (
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/repo/slow"
 )
 
 const startCommand = "`solotick progress report --start-from TIME --reason new`"
@@ -19,6 +21,7 @@ func TestFirstRunThatReadsItsIntervalPrintsNote(t *testing.T) {
 
 // Each trial runs a first tick, with several invocations.
 func TestCrashesPrintsStartNoteOnce(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	o, log, _ := jobOptions(t, "yield")
 	o.Functions[0].Env["READS_INTERVAL"] = "1"

@@ -150,6 +150,7 @@ func (w *workspace) wantNoRebuild() {
 }
 
 func TestRebuildBuildsOnlyDependentModules(t *testing.T) {
+	slow.SkipIfShort(t)
 	w := newWorkspace(t)
 	w.load(Options{})
 

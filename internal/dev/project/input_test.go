@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/repo/golden"
+	"github.com/solotick/solotick/internal/repo/slow"
 )
 
 func TestLoadReportsAllInputErrors(t *testing.T) {
@@ -71,6 +72,7 @@ func TestDefaultDotEnv(t *testing.T) {
 
 // A project's .env file also serves other programs, so only a part of it would be deployed with a job.
 func TestLargeDotEnvLosesNoVariable(t *testing.T) {
+	slow.SkipIfShort(t)
 	root := module(t, map[string]string{
 		"report/main.go": mainSource("", jobJSON("report", variable("TOKEN", "text", "the token"))),
 		"template.yaml": `

@@ -137,6 +137,7 @@ func TestRebuildRereadsInput(t *testing.T) {
 }
 
 func TestRebuildWatchesEmbedsAndLocalModules(t *testing.T) {
+	slow.SkipIfShort(t)
 	other := t.TempDir()
 	write(t, other, map[string]string{"go.mod": "module example.com/other\n\ngo 1.26\n", "other.go": "package other\n\nconst Text = `one`\n"})
 	source := strings.Replace(mainSource("", jobJSON("a")), "import \"example.com/shop/start\"", "import (\n\t_ \"embed\"\n\t\"example.com/other\"\n\t\"example.com/shop/start\"\n)\n\n//go:embed mail.txt\nvar mail string", 1)

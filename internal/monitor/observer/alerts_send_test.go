@@ -222,6 +222,7 @@ func TestManyPagesArePacedAfterTheirEvents(t *testing.T) {
 }
 
 func TestPageOfLaterCheckInterruptsPacedMessages(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	for _, latency := range []time.Duration{20 * time.Millisecond, 2 * second} {
 		afterMaintenance(t, 30, func(m *maintenance) {
@@ -242,6 +243,7 @@ func TestPageOfLaterCheckInterruptsPacedMessages(t *testing.T) {
 }
 
 func TestConcurrentChecksShareMessageRate(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	afterMaintenance(t, 20, func(m *maintenance) {
 		for range 4 {
@@ -279,6 +281,7 @@ func TestCheckLeavesMessagesForNextCheckBeforeItsTimeout(t *testing.T) {
 
 // The check of unfinished ticks can report a long job's next change before a full check sends its commands.
 func TestLongJobKeepsCommandsThatWereLeftForNextCheck(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	afterMaintenance(t, 25, func(m *maintenance) {
 		long := m.jobs[len(m.jobs)-1]

@@ -53,6 +53,7 @@ func TestMissedTickProperties(t *testing.T) {
 
 // In this plan, a failed tick slips into the next minute, and is still the last run after an edit to every minute.
 func TestCheckAfterEditListsLastFailureOnce(t *testing.T) {
+	slow.SkipIfShort(t)
 	t.Parallel()
 	runMissedTrial(t, 239, missedTrial{noDuplicates: true})
 }

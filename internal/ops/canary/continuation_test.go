@@ -38,6 +38,7 @@ func runContinuationChecks(w *world) (p *process, got string) {
 }
 
 func TestCanaryToleratesSlowEvents(t *testing.T) {
+	slow.SkipIfShort(t)
 	for _, c := range []struct {
 		events           []int32
 		failed, notTried string

@@ -38,6 +38,7 @@ func playRandomScripts(t *testing.T, count int, scriptOf func(seed uint64) strin
 }
 
 func TestCases(t *testing.T) {
+	slow.SkipIfShort(t)
 	slow.SkipIfRace(t)
 	if *scriptFlag != "" {
 		debugScript(t, parseScript(t, *scriptFlag))

@@ -106,7 +106,7 @@ func TestRecipesCallTheirPrograms(t *testing.T) {
 		"diff":                             {args: "diff STAGE=prod", calls: []string{"^cdk diff -c stage=prod\n"}},
 		"deploy":                           {args: "deploy ARCH=amd64 ARGS=--force", calls: []string{"^cdk deploy -c stage=dev -c architecture=x86_64 --force\n"}},
 		"deploy keeps the AWS profile":     {args: "deploy AWS_PROFILE=dev", calls: []string{"^as dev: cdk deploy "}},
-		"tests drop the AWS profile":       {args: "test soak AWS_PROFILE=dev", calls: []string{"^go test ", "^go -C integration test ", "^go .*TestSoak"}},
+		"tests drop the AWS profile":       {args: "test soak AWS_PROFILE=dev", calls: []string{"^go test ", "^go -C integration list ", "^go -C integration test ", "^go .*TestSoak"}},
 		"failed deployment":                {args: "deploy", fail: "cdk", calls: []string{"^cdk deploy "}, fails: true},
 		"destroy":                          {args: "destroy", calls: []string{"^cdk destroy -c stage=dev\n"}},
 		"destroy another stage":            {args: "destroy STAGE=prod", fails: true},

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/slow"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -16,6 +17,7 @@ func asks(_ context.Context, run *singleton.Run) error {
 func needsNoStart(context.Context, *singleton.Run) error { return nil }
 
 func TestWaitingJobIsTriedOnceForEachTick(t *testing.T) {
+	slow.SkipIfShort(t)
 	for name, c := range map[string]struct {
 		fn    function
 		waits int // for each tick
