@@ -34,8 +34,8 @@ const (
 	AttrTick    = "tick"    // N, Unix ms, the last completed tick
 	AttrStart   = "t0"      // N, Unix ms, the start of the first interval; ignored once a tick is completed
 	AttrGap     = "gap"     // N, the latest period that no run covered: start and end in Unix seconds, ten digits each
-	AttrPending = "pending" // N, Unix ms, a tick that is queued until the current run ends
-	AttrStep    = "step"    // N, counts the transactions of a job
+	AttrPending = "pending" // N, Unix ms, a tick that is queued until the current run ends, or a long job's newest unfinished tick
+	AttrStep    = "step"    // N, counts a job's transactions, so that a run can learn whether one without a response was applied
 	AttrCursor  = "cursor"  // M {tick N, data S, since N, gap N}, the checkpoint of an unfinished interval
 	AttrStop    = "stop"    // M {token N, tick N}, a stop request for the holder with that token
 	AttrPaused  = "paused"  // M {id, by, at, why, until}, blocks all runs

@@ -12,6 +12,9 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
+// attributeConstant matches an attribute's constant, its name and the start of any comment on that line.
+var attributeConstant = regexp.MustCompile(`\b([Aa]ttr[A-Z]\w*) += "(\w+)"( +// \w)?`)
+
 // An attribute that is not reserved could also be the table's key or TTL attribute.
 func TestEveryLockAttributeIsReservedAndDocumented(t *testing.T) {
 	const root = "../../../"
@@ -23,18 +26,19 @@ func TestEveryLockAttributeIsReservedAndDocumented(t *testing.T) {
 		return string(data)
 	}
 	files, _ := filepath.Glob(root + "internal/runner/wire/*.go")
-	page, found := read(root+"docs/architecture.md"), 0
+	found := 0
 	lockFormat := read(root + "lockkit/format_test.go")
 	jobFormat := read(root + "internal/runner/wire/format_test.go")
 	for _, file := range append(files, root+"internal/base/lockitem/lockitem.go") {
-		for _, match := range regexp.MustCompile(`\b[Aa]ttr[A-Z]\w* += "(\w+)"`).FindAllStringSubmatch(read(file), -1) {
-			name := match[1]
+		source := read(file)
+		for _, match := range attributeConstant.FindAllStringSubmatch(source, -1) {
+			constant, name, lineComment := match[1], match[2], match[3]
 			found++
 			if _, err := lockkit.New(dynamodb.New(dynamodb.Options{}), "locks", lockkit.WithKeys(name, "")); err == nil {
 				t.Errorf("add the attribute %q to lockitem.Reserved", name)
 			}
-			if !strings.Contains(page, "| `"+name+"`") && !strings.Contains(page, ", `"+name+"` |") {
-				t.Errorf("add the attribute %q to the table in docs/architecture.md", name)
+			if lineComment == "" && !strings.Contains(source, "// "+constant+" ") {
+				t.Errorf("describe the attribute %q in a comment on %s", name, constant)
 			}
 			if key := `"` + name + `":`; !strings.Contains(lockFormat, key) && !strings.Contains(jobFormat, "stored.Item{"+key) {
 				t.Errorf("add a literal of the attribute %q to format_test.go in package wire", name)

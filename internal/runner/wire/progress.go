@@ -20,7 +20,7 @@ func DoneTick(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockitem.AttrTick, remedy)
 }
 
-// AttrRuleTick holds the last tick that an EventBridge rule delivered and a run completed.
+// AttrRuleTick holds the last tick that an EventBridge rule delivered and a run completed, to detect the rule's duplicates.
 const AttrRuleTick = "fired"
 
 // RuleTick returns the last completed tick if a rule delivered it, and zero otherwise.
