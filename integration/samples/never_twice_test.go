@@ -23,7 +23,7 @@ var (
 	errRefused       = errors.New("status 503")
 )
 
-// sendAtMostOnce follows "To never send twice" in docs/jobs.md. The function call sends one request.
+// sendAtMostOnce follows "Never send twice" in docs/jobs.md. The function call sends one request.
 func sendAtMostOnce(ctx context.Context, run *solotick.Run, office *postOffice, call func(ctx context.Context, action, id string) error) error {
 	return solotick.Items(ctx, run, solotick.Loop[string]{
 		List: func(_ context.Context, after string) ([]string, bool, error) {
