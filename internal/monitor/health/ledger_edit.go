@@ -91,5 +91,5 @@ func (l *ledger) replacedDueNear(m missedTick) (_ missedTick, found bool) {
 
 	// On a more frequent schedule, the neighboring minute can be another tick.
 	infrequent := recorded.times.covers(recorded.due.Add(sametick.LateRule), recorded.due)
-	return recorded, infrequent && m.due.Sub(recorded.due) < sametick.LateRule
+	return recorded, infrequent && sametick.Punctual(recorded.due, m.due)
 }

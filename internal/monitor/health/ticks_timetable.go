@@ -115,7 +115,7 @@ func (t *timetable) series(first, last time.Time, limit int) iter.Seq[tickSeries
 // dueTimeOf returns the due time of a scheduled tick. If no due time precedes the tick within [sametick.LateRule], the
 // tick comes from another schedule. It is then its own due time, with an empty timetable.
 func (t *timetable) dueTimeOf(tick time.Time) missedTick {
-	if due := t.from(tick).Last(tick); !due.IsZero() && tick.Sub(due) < sametick.LateRule {
+	if due := t.from(tick).Last(tick); !due.IsZero() && sametick.Punctual(due, tick) {
 		return missedTick{due: due, times: t}
 	}
 	return missedTick{due: tick, times: &timetable{}}

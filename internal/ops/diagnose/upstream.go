@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/solotick/solotick/internal/base/sametick"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -29,7 +30,7 @@ func upstreamReruns(ctx context.Context, c *operator.Client, f why.Facts) (rerun
 
 		tick := rerun.Tick.Truncate(time.Minute) // a rerun of a rule's tick can have other seconds
 		original := firstCompletion(ctx, c, f.Spec.Name, history.Query{From: tick, OldestFirst: true, Limit: 100})
-		usedOldResult := !original.At.IsZero() && original.Since.Before(tick) && original.Began.Before(rerun.At)
+		usedOldResult := !original.At.IsZero() && sametick.LaterMinute(rerun.Tick, original.Since) && original.Began.Before(rerun.At)
 		if usedOldResult && lastRerun(ctx, c, f.Spec.Name, f.State).Began.Before(rerun.At) {
 			reruns = append(reruns, why.UpstreamRerun{Job: upstream.Name(), Tick: rerun.Tick, At: rerun.At})
 		}
