@@ -115,7 +115,7 @@ type Record struct {
 	test    bool        // the alert only tests a route
 	items   *itemNews   // nil unless the next alert mentions items
 
-	unrecorded *Unrecorded // nil unless the record is part of that notice
+	unproven *Unproven // nil unless the record is part of that notice
 }
 
 // Name returns the job's name for messages and commands.

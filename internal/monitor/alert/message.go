@@ -120,8 +120,8 @@ func (t Topic) commandLine(args ...string) string {
 // The batch must not be empty. It passes each line of the body through escape, because names and reasons
 // contain arbitrary text.
 func (t Topic) Describe(batch []Record, escape func(string) string) (title, body string) {
-	if batch[0].unrecorded != nil {
-		return t.describeUnrecorded(batch, escape)
+	if batch[0].unproven != nil {
+		return t.describeUnproven(batch, escape)
 	}
 	if len(batch) > 1 {
 		return t.summarize(batch, escape)

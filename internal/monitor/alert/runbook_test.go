@@ -33,7 +33,7 @@ func TestEveryAlertLinksToItsSection(t *testing.T) {
 		t.Fatal(err)
 	}
 	var sections []string
-	topics := []string{unrecordedTopic}
+	topics := []string{unprovenTopic}
 	for _, m := range regexp.MustCompile(`(?m)^## Alert: (.+)$`).FindAllStringSubmatch(string(page), -1) {
 		sections = append(sections, m[1])
 	}

@@ -32,7 +32,7 @@ func TestUnrecordedTicksOmitRecordedAndRecentTicks(t *testing.T) {
 		{"failed tick is recorded", 2, tickList{{due: clockAt(2), times: times}}, []int{3}},
 	} {
 		var hours []int
-		for _, m := range failedAt(clockAt(c.failed)).unrecordedTicks(times, c.recorded.lastDue()) {
+		for _, m := range failedAt(clockAt(c.failed)).ticksToRecord(times, c.recorded.lastDue()) {
 			hours = append(hours, m.due.UTC().Hour())
 		}
 		if !slices.Equal(hours, c.want) {

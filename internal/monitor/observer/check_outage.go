@@ -70,29 +70,29 @@ func (o *Observer) reportOutage(ctx context.Context, c *check) error {
 		return nil
 	}
 
-	notice, complete := o.findUnrecorded(ctx, c, time.UnixMilli(times.From), time.UnixMilli(times.Until))
+	notice, complete := o.findUnproven(ctx, c, time.UnixMilli(times.From), time.UnixMilli(times.Until))
 	if !complete && c.began.Sub(time.UnixMilli(times.Until)) < outagePatience {
 		return nil
 	}
 	if len(notice) == 0 {
 		return jobs.items.Set(ctx, key, checkTimes{Last: times.Last})
 	}
-	return o.sendUnrecorded(ctx, key, notice)
+	return o.sendUnproven(ctx, key, notice)
 }
 
-// findUnrecorded returns a record for each job with ticks that an outage has left without a record, and for each job that
+// findUnproven returns a record for each job with ticks that an outage has left without a record, and for each job that
 // cannot be read. It reports false if there is such a job.
-func (o *Observer) findUnrecorded(ctx context.Context, c *check, from, until time.Time) (notice []alert.Record, complete bool) {
+func (o *Observer) findUnproven(ctx context.Context, c *check, from, until time.Time) (notice []alert.Record, complete bool) {
 	errs := make([]error, len(c.polled))
 	found := wait.Each(c.polled, concurrentChecks, func(i int, p polledJob) (ranges []health.MissedTicks) {
 		if !p.job.CatchesUp() {
-			ranges, errs[i] = o.unrecordedTicks(ctx, p, from, until)
+			ranges, errs[i] = o.unprovenTicks(ctx, p, from, until)
 		}
 		return ranges
 	})
 
 	for i, p := range c.polled {
-		part := alert.Unrecorded{Job: p.job.Entry(), Logs: p.job.Logs, From: from, Until: until}
+		part := alert.Unproven{Job: p.job.Entry(), Logs: p.job.Logs, From: from, Until: until}
 		switch {
 		case errs[i] != nil:
 			part.Ticks = "its records cannot be read, so check all its ticks: " + errs[i].Error()
@@ -106,7 +106,7 @@ func (o *Observer) findUnrecorded(ctx context.Context, c *check, from, until tim
 	return notice, cmp.Or(errs...) == nil
 }
 
-func (o *Observer) unrecordedTicks(ctx context.Context, p polledJob, from, until time.Time) ([]health.MissedTicks, error) {
+func (o *Observer) unprovenTicks(ctx context.Context, p polledJob, from, until time.Time) ([]health.MissedTicks, error) {
 	q, needed := p.UnprovenQuery(from, until)
 	if p.err != nil || !needed {
 		return nil, p.err
@@ -121,8 +121,8 @@ func (o *Observer) unrecordedTicks(ctx context.Context, p polledJob, from, until
 	return p.WithClosureList(closures).UnprovenInOutage(entries, from, until), err
 }
 
-// sendUnrecorded sends the notice and then clears the stored outage, unless a concurrent check has done so.
-func (o *Observer) sendUnrecorded(ctx context.Context, key string, notice []alert.Record) error {
+// sendUnproven sends the notice and then clears the stored outage, unless a concurrent check has done so.
+func (o *Observer) sendUnproven(ctx context.Context, key string, notice []alert.Record) error {
 	items := o.Alerts.Table
 	gotTurn := false
 	send := func(ctx context.Context) (sent bool, _ error) {
