@@ -28,19 +28,20 @@ const (
 	CommittedTwice
 )
 
-// KindOfIgnored decodes the kind of a stored error. A partition's number can precede a phrase.
+// KindOfIgnored decodes the kind of a stored error. A partition's number can precede a phrase. If the handler's own
+// text adds a second phrase, a restart wins, because only a restart opens an incident.
 func KindOfIgnored(text string, afterCommit bool) IgnoredKind {
 	switch {
 	case afterCommit && strings.Contains(text, CommitOnlyOnce):
 		return CommittedTwice
 	case afterCommit:
 		return FailedAfterCommit
-	case strings.Contains(text, RanEarly):
-		return RanLaterCode
 	case strings.Contains(text, CalledAfterYield):
 		return RestartedAfterYield
 	case strings.Contains(text, CalledAgain):
 		return Restarted
+	case strings.Contains(text, RanEarly):
+		return RanLaterCode
 	default:
 		return ReturnedSuccess
 	}

@@ -16,6 +16,7 @@ func TestKindOfIgnoredDecodesStoredTexts(t *testing.T) {
 		{"the loop restarted after: timeout", false, Restarted},
 		{"partition 3: the loop restarted after: timeout", false, Restarted},
 		{"the loop restarted after: a yield; finished pages may be cleared, so first deploy without the retry", false, RestartedAfterYield},
+		{"the loop restarted after: later code ran despite: timeout", false, Restarted},
 		{"timeout", true, FailedAfterCommit},
 		{"a run can call Commit only once: pass all items in one call", true, CommittedTwice},
 		{"a run can call Commit only once: pass all items in one call", false, ReturnedSuccess},
