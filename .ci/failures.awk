@@ -49,7 +49,7 @@ racing && /^==================$/ {
 	next
 }
 
-/^(ok|\?) +\t/ { forget(); next }
+/^(ok|\?) +\t/ && owner == "" { forget(); next } # otherwise a test has printed the line
 /^FAIL\t/ { report(); print; forget(); next }
 /^(PASS|FAIL)$/ { owner = ""; next }
 { keep($0) }

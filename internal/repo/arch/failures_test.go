@@ -27,7 +27,7 @@ func TestLogsResults(t *testing.T) { t.Log("noise\n--- FAIL: TestNested (0.00s)\
 func TestInterrupted(t *testing.T) { println("WARNING: DATA RACE\nracing\n=================="); t.Log("noise") }
 func TestOmitsNewline(t *testing.T) {
 	print("unended")
-	t.Run("fails", func(t *testing.T) { t.Error("planted") })
+	t.Run("fails", func(t *testing.T) { t.Error("planted"); println("ok  \tchild\t0.1s") })
 }
 func TestLong(t *testing.T) { t.Error("early"); for range 500 { t.Log("filler") }; t.Log("late") }
 `
