@@ -28,6 +28,9 @@ func testKilledManualRunIsReportedDead(t *testing.T) {
 				t.Errorf("why%s, of a run%s:\n%s", flags, tick, w.out)
 			}
 		}
+
+		time.Sleep(40 * time.Second) // a heartbeat is missing, but the lease has not expired
+		w.want(exitOK, "status long", "dead: ")
 	}
 }
 

@@ -197,7 +197,7 @@ func testControlsSuspendAndResumeTick(t *testing.T) {
 			}
 			e.wantReason(exitOK, "continued")
 			e.want(exitOK, command)
-			if s := e.status(); s.State != state || s.Chain.Invocations != 1 {
+			if s := e.status(); string(s.State) != state || s.Chain.Invocations != 1 {
 				t.Errorf("after %s: %s", command, e.out)
 			}
 			e.wantReason(exitFailed, state)

@@ -303,7 +303,7 @@ func TestStatusWhyAndObserverAgree(t *testing.T) {
 				if first := s.first.Format(time.RFC3339); sent.State == alert.Overdue && status.Done.IsZero() && !strings.Contains(sent.Reason, "tick "+first) {
 					s.Errorf("the alert does not name the first tick: %s", sent.Reason)
 				}
-				if sent.State != c.alert || status.State != c.state || diagnosis.Reason != c.reason {
+				if sent.State != c.alert || string(status.State) != c.state || diagnosis.Reason != c.reason {
 					s.Errorf("alert %q, state %s, reason %s; want %q, %s, %s\n%s", string(sent.State), status.State, diagnosis.Reason, string(c.alert), c.state, c.reason, text)
 				}
 				if !strings.Contains(text, c.text) || c.alert != alert.Healthy && !strings.Contains(sent.Reason, c.text) {

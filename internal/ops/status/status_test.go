@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -17,7 +18,7 @@ func TestStatusTableShowsLastOutcome(t *testing.T) {
 	var all []Status
 	add := func(name string, s control.State, outcome string) {
 		s.Prev = &control.Record{Outcome: outcome, Err: "disk full"}
-		all = append(all, statusOf(catalog.FromTable(name), newSnapshot(catalog.Job{}, s, now).health, time.Time{}, now))
+		all = append(all, statusOf(catalog.FromTable(name), newSnapshot(catalog.Job{}, s, now).health, health.Facts{}, time.Time{}, now))
 	}
 	add("report", control.State{Exists: true}, "completed")
 	add("billing", control.State{Exists: true}, "failed")

@@ -9,6 +9,7 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -22,7 +23,7 @@ func terminalJob(name, outcome string, held bool, now time.Time) Status {
 	if held {
 		s.Owner, s.Lease, s.Renewed = "owner", time.Minute, now
 	}
-	return statusOf(catalog.FromTable(name), newSnapshot(catalog.Job{}, s, now).health, time.Time{}, now)
+	return statusOf(catalog.FromTable(name), newSnapshot(catalog.Job{}, s, now).health, health.Facts{}, time.Time{}, now)
 }
 
 func TestTerminalTableKeepsOneLinePerHealthyJob(t *testing.T) {

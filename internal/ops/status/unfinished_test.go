@@ -15,7 +15,7 @@ import (
 func TestStatusPresentsEveryKindOfUnfinishedWork(t *testing.T) {
 	builder := shell.Solotick{Stack: "shop", Region: "eu-west-1"}
 	for _, example := range unfinished.Examples(t) {
-		e, s := example.Entry, statusOf(example.Job, example.Report, time.Time{}, unfinished.Now)
+		e, s := example.Entry, statusOf(example.Job, example.Report, health.Facts{}, time.Time{}, unfinished.Now)
 		var details bytes.Buffer
 		Print(show.Screen{To: &details}, WithCommands([]Status{s}, builder.Command))
 		want := []string{e.Text(), builder.Command(e.Steps("report")[0].Args...)}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/solotick/solotick/internal/base/phase"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -31,14 +30,14 @@ type Partition struct {
 
 // statusOf describes the state of an unfinished tick.
 func statusOf(r health.Report) string {
-	switch {
+	switch state := r.TickState(); {
 	case r.Paused:
 		return "paused"
-	case r.Phase == phase.Stopped:
+	case state == health.StateStopped:
 		return "stopped by " + r.Lock.Chain.StoppedBy
-	case r.WaitsForStart:
+	case state == health.StateWaiting:
 		return "waiting for the job's start"
-	case !r.Overdue.IsZero():
+	case state == health.StateOverdue:
 		return "overdue"
 	case r.Failure != "":
 		return "failing"

@@ -40,7 +40,8 @@ func (b *Board) assess(j *JobView, s control.State, now time.Time) {
 
 	j.report = health.Assess(health.Input{Job: m.Job, Lock: s, Watched: m.Watched, Delivered: m.Delivered, Evidence: &m.Evidence, Now: now})
 	pipeline := health.Pipeline{Lookup: b.report, Now: now}
-	r := pipeline.Complete(j.report)
+	j.shown = pipeline.Complete(j.report)
+	r := b.current(j)
 
 	j.Paused = nil
 	j.Chain = webui.ChainOf(r, now)
@@ -52,15 +53,7 @@ func (b *Board) assess(j *JobView, s control.State, now time.Time) {
 		j.Paused = &Paused{By: s.Paused.By, Why: s.Paused.Why, At: ms(s.Paused.At)}
 	}
 
-	if b.findProcess(func(p *process) bool { return p.Job == j.Name && p.DebuggerPaused }) != nil {
-		// A debugger pause looks like a crash.
-		r.Overdue = time.Time{}
-		r.Cause = ""
-		r.Failure = ""
-	}
-
 	j.Problem = cmp.Or(r.Cause, r.Failure)
-	j.shown = r
 	j.strip.SetState(r, now)
 }
 
@@ -90,14 +83,33 @@ func (j *JobView) noteUnrecorded(r *Run) {
 
 // health returns a job's health. The mutex must be held.
 func (b *Board) health(j *JobView) Health {
-	r := j.shown
-	partitionDied := func(p control.Partition) bool { return b.holderDied(p.State) }
-	if b.holderDied(r.Lock) || slices.ContainsFunc(r.Lock.Partitions, partitionDied) {
-		r = r.WithDeadHolder()
+	r := b.current(j)
+	return webui.HealthOf(r.Level(), r)
+}
+
+// current returns a job's report, with what only the emulator knows about its processes. The mutex must be held.
+func (b *Board) current(j *JobView) health.Report {
+	lock := j.shown.Lock
+	r, _ := j.shown.Current(health.Facts{
+		HolderAlive:       b.holderAlive(lock),
+		HolderEnded:       b.holderDied(lock),
+		PartitionEnded:    slices.ContainsFunc(lock.Partitions, func(p control.Partition) bool { return b.holderDied(p.State) }),
+		DebuggerPaused:    b.findProcess(func(p *process) bool { return p.Job == j.Name && p.DebuggerPaused }) != nil,
+		UnrecordedFailure: j.unrecorded,
+	})
+	return r
+}
+
+// holderAlive reports whether a lock's holder can still renew its lease. Its heartbeat is late after a debugger pause.
+// A simulated date always counts as alive, because it must not change the job's health. The mutex must be held.
+func (b *Board) holderAlive(s control.State) bool {
+	p := b.findProcess(func(p *process) bool { return p.logStream == s.Holder })
+	if p == nil {
+		return false
 	}
 
-	r.Failure = cmp.Or(r.Failure, j.unrecorded)
-	return webui.HealthOf(r.Level(), r)
+	running := p.run != nil && p.run.Acquired != 0 && !p.Frozen && !p.Disconnected
+	return running || p.Simulated
 }
 
 // holderDied reports whether a real run has failed without releasing a lock. The lock item shows that only after

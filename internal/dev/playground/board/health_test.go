@@ -68,3 +68,22 @@ func TestRunThatAsksToWaitReportsNoProgress(t *testing.T) {
 		}
 	}
 }
+
+// `solotick status` calls a holder dead as soon as its lease has expired.
+func TestExpiredLeaseIsNotHealthyUnlessHolderIsAlive(t *testing.T) {
+	for holder, want := range map[string]string{"log]1": "healthy", "a process before the restart": "retrying"} {
+		b, emit := boardOfOneJob()
+		emit(lambda.EventStarting, lambda.Event{})
+		emit(lambda.EventInvocation, lambda.Event{Payload: []byte("{}")})
+
+		now := time.Now()
+		lock := control.State{
+			Job: "push", Token: 1, Owner: "owner", Holder: holder, Lease: 5 * time.Second, Renewed: now.Add(-10 * time.Second),
+			Run: &control.Record{Tick: now, Started: now}, Chain: &control.Chain{Tick: now, Attempts: 1},
+		}
+		b.SetLock(lock)
+		if got := b.Since(0).Jobs[0].Health.Text; got != want {
+			t.Errorf("holder %q: got %s, want %s", holder, got, want)
+		}
+	}
+}
