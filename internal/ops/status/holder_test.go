@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -31,6 +33,29 @@ func TestWatchReportsChangesOfHolder(t *testing.T) {
 		}
 		if holder := holderChange(before, now, show.In(time.UTC)); (holder != "") != c.wantHolder {
 			t.Errorf("%s: change of holder = %q, want one: %t", c.name, holder, c.wantHolder)
+		}
+	}
+}
+
+func TestHolderTimeCountsFromItsLastKnownActivity(t *testing.T) {
+	started := at(t, "2026-12-17T01:00:00Z")
+	renewed := started.Add(10 * time.Minute)
+	lock := control.State{Exists: true, Owner: "o", Holder: "host", Lease: time.Minute, Renewed: renewed, Run: &control.Record{Started: started}}
+	for _, c := range []struct {
+		heartbeatAge      time.Duration
+		activity, details string
+	}{
+		{10 * time.Second, `running: "host" for 10m 10s`, ""},
+		{40 * time.Second, `silent: "host" for 40s`, "silent since " + show.Moment(renewed, time.UTC)},
+		{70 * time.Second, `dead: "host" for 1m 10s`, "dead since " + show.Moment(renewed, time.UTC)},
+	} {
+		j, now := catalog.FromTable("report"), renewed.Add(c.heartbeatAge)
+		s := statusOf(j, health.Assess(health.Input{Job: j, Lock: lock, Now: now}), health.Facts{}, time.Time{}, now)
+		if got := s.Activity(); got != c.activity {
+			t.Errorf("got the activity %q, want %q", got, c.activity)
+		}
+		if got := s.Dated().Details(); got != c.details {
+			t.Errorf("got the details %q, want %q", got, c.details)
 		}
 	}
 }
