@@ -2,6 +2,8 @@
 import { element, write } from "./dom.js";
 import { deselect } from "./fragment.js";
 
+const narrow = matchMedia("(max-width: 1099.9px)"); // as in style.css
+
 /** Panel has the parts that the panels of local and deployed jobs share. */
 export class Panel {
   /** @param {HTMLElement} root
@@ -18,6 +20,41 @@ export class Panel {
       event.preventDefault(); // keeps the text of a search field
       this.close();
     });
+
+    addEventListener("keydown", (event) => this.wrapTab(event));
+    addEventListener("focusin", () => this.keepFocus());
+    narrow.addEventListener("change", () => this.fitScreen());
+    this.fitScreen();
+  }
+
+  coversPage() { return narrow.matches && !this.root.hidden; }
+
+  /** fitScreen makes the panel a modal dialog on a narrow screen, so that a screen reader also ignores the page. */
+  fitScreen() {
+    this.root.role = narrow.matches ? "dialog" : null;
+    this.root.ariaModal = narrow.matches ? "true" : null;
+    this.keepFocus();
+  }
+
+  /** keepFocus takes the focus from an element that the panel covers. */
+  keepFocus() {
+    if (this.coversPage() && !this.root.contains(document.activeElement)) this.title.focus({ preventScroll: true });
+  }
+
+  /** wrapTab moves the focus from the panel's last control to its first, and back, while the panel covers the page.
+   * @param {KeyboardEvent} event */
+  wrapTab(event) {
+    if (event.key !== "Tab" || !this.coversPage()) return;
+    const controls = [...this.root.querySelectorAll("a[href], button:enabled, input:enabled, summary, [tabindex='0']")].filter((control) => control.checkVisibility());
+    if (event.shiftKey) controls.reverse();
+
+    const focused = document.activeElement ?? this.title;
+    const ahead = event.shiftKey ? Node.DOCUMENT_POSITION_PRECEDING : Node.DOCUMENT_POSITION_FOLLOWING;
+    const hasNext = this.root.contains(focused) && controls.some((control) => focused.compareDocumentPosition(control) & ahead);
+    if (hasNext) return;
+
+    event.preventDefault();
+    /** @type {HTMLElement} */ (controls[0]).focus();
   }
 
   /** route shows what the URL fragment selects. A subclass implements it. */
