@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http/httptest"
+	"regexp"
 	"testing"
 	"time"
 
@@ -31,6 +32,9 @@ func (p *tab) checkOutOfDate(server *deployed, name string) {
 
 	p.click("#run .close")
 	p.until(`/^✓ done at .*\d:\d\d/.test(` + text(".job .last") + `) && ` + text(".job .next") + ` === "out of date" && document.title.startsWith("? ")`)
+	if got := evaluate[string](p, text(".job .health")+` + ", " + totals.textContent`); !regexp.MustCompile(`^✓ was healthy, ✓ (1 was|3 were) healthy$`).MatchString(got) {
+		p.Errorf("the stale list says %q", got)
+	}
 	p.inBothWidths(name + "-stopped-list")
 	p.checkAccessibility(name + ", stopped")
 }

@@ -2,6 +2,7 @@
 // is in the list, the order stays, and so does the height of each row above the pointer.
 import { element, write } from "./dom.js";
 import { endText } from "./format.js";
+import { healthText, isOutOfDate } from "./row.js";
 
 /** @import { Row } from "./row.js" */
 
@@ -34,6 +35,7 @@ export class JobList {
     this.jobs = new Map(); // by name
     this.first = ""; // the job of the guided tour
     this.held = false;
+    this.skipped = 0; // see showTotals
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     this.timer = undefined;
     for (const kind of /** @type {const} */ (["pointerover", "pointermove"])) root.addEventListener(kind, ({ target }) => this.hold(target));
@@ -46,6 +48,18 @@ export class JobList {
       if (contentRect.width !== width) requestAnimationFrame(() => this.freeHeights());
       width = contentRect.width;
     }).observe(root);
+
+    // No update arrives when the page becomes out of date, but every row must say so.
+    let wasOutOfDate = false;
+    new MutationObserver(() => {
+      if (isOutOfDate() === wasOutOfDate) return;
+      wasOutOfDate = isOutOfDate();
+      for (const job of this.jobs.values()) {
+        job.renderHealth();
+        job.draw(now());
+      }
+      this.showTotals(this.skipped);
+    }).observe(document.body, { attributeFilter: ["class"] });
   }
 
   rows() { return /** @type {HTMLElement[]} */ ([...this.root.children]); }
@@ -137,9 +151,10 @@ export class JobList {
   /** showTotals counts the jobs by health. The totals change even while the order stays.
    * @param {number} skipped the number of jobs that need setup */
   showTotals(skipped) {
+    this.skipped = skipped;
     const groups = [...Map.groupBy(this.worstFirst(), (job) => job.health().text).values()].map((jobs) => {
       const health = jobs[0].health();
-      return [health.kind, endText({ ...health, text: `${jobs.length} ${health.text}` }), jobs.map(({ name }) => name).join(", ")];
+      return [health.kind, endText({ ...health, text: `${jobs.length} ${healthText(health, jobs.length)}` }), jobs.map(({ name }) => name).join(", ")];
     });
     if (skipped) groups.push(["other", `○ ${skipped} not set up`, ""]);
     while (this.totals.childElementCount > groups.length) this.totals.lastElementChild?.remove();

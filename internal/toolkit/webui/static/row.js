@@ -9,12 +9,20 @@ import { Ticks } from "./ticks.js";
 /** @type {Health} */
 const unknown = { kind: "other", sign: "○", text: "unknown", rank: 0, why: "" };
 
-const isOutOfDate = () => document.body.classList.contains("lost");
+export const isOutOfDate = () => document.body.classList.contains("lost");
 
 /** when formats a past time as an age. An age stops advancing while the page is out of date, so it then shows the clock.
  * @param {number} time
  * @param {number} now */
 export const when = (time, now) => (isOutOfDate() ? `at ${clock(time, Date.now())}` : ago(now - time));
+
+/** healthText names the health of some jobs. It uses the past tense while the page is out of date.
+ * @param {Health} health
+ * @param {number} jobs */
+export function healthText({ text }, jobs) {
+  if (!isOutOfDate()) return text;
+  return `${jobs === 1 ? "was" : "were"} ${text}`;
+}
 
 /** Row has the parts that local and deployed jobs share. A subclass decides when to render them. */
 export class Row {
@@ -47,12 +55,16 @@ export class Row {
   /** renderSummary shows the job's schedule, language and health.
    * @param {RowState} state */
   renderSummary(state) {
-    const health = this.health();
     write(this.schedule, state.schedule ? [state.schedule, state.timeZone].filter(Boolean).join(" in ") : "");
     write(this.language, state.language ?? "");
-    write(this.badge, endText(health));
-    this.badge.dataset.end = this.root.dataset.health = health.kind;
+    this.renderHealth();
     this.last.dataset.end = state.last?.look.kind ?? "";
+  }
+
+  renderHealth() {
+    const health = this.health();
+    write(this.badge, endText({ ...health, text: healthText(health, 1) }));
+    this.badge.dataset.end = this.root.dataset.health = health.kind;
   }
 
   /** drawTimes advances the times of the last run and the next tick.
