@@ -1,25 +1,17 @@
 package ui_test
 
 import (
-	"encoding/json"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/internal/contract/manifest"
-	"github.com/solotick/solotick/internal/ops/ui"
 	"github.com/solotick/solotick/internal/repo/simulation"
 )
 
 func (p *site) wantHistory(entries int, note string) {
 	p.Helper()
-	w := httptest.NewRecorder()
-	p.handler.ServeHTTP(w, httptest.NewRequestWithContext(p.Context(), http.MethodGet, "http://127.0.0.1"+p.path+"job?name=report", nil))
-	var panel ui.Panel
-	p.Must(json.Unmarshal(w.Body.Bytes(), &panel))
-
+	panel := p.panel("report")
 	if got := len(panel.History) - 1; got != entries {
 		p.Errorf("got %d entries, want %d", got, entries)
 	}

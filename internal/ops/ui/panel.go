@@ -22,6 +22,7 @@ const historyRows = 20
 // Panel is what the why, status and history commands print for one job. See view.js.
 type Panel struct {
 	Error        string   `json:"error,omitempty"` // if it is set, the other fields are empty
+	Row          *Row     `json:"row,omitempty"`   // the job's row, from the same reading
 	Answer       string   `json:"answer"`
 	Steps        []Step   `json:"steps,omitempty"`
 	Unfinished   []string `json:"unfinished,omitempty"`
@@ -50,17 +51,37 @@ type Cell struct {
 	Command   bool   `json:"command,omitempty"`
 }
 
-// explain reads one job, and explains its tick at the given time, or its latest tick if at is empty.
+// explain reads one job, and explains its tick at the given time, or its latest tick if at is empty. It also
+// updates the job's row in the list.
 //
 // Never call it on a timer. Like `why`, it receives dead letters, which briefly hides them from other readers.
 func (s *Server) explain(ctx context.Context, name, at string) (Panel, error) {
-	r := s.latest()
+	r := *s.latest()
+	r.number = s.readings.Add(1)
 	c, j, err := r.reloadJob(ctx, name)
 	if err != nil {
 		return Panel{}, r.explainError(ctx, err)
 	}
-	panel, err := readPanel(ctx, c, j, at, s.Command(c))
-	return panel, r.explainError(ctx, err)
+
+	// Read the row first and as the list does. The list then notices exactly the changes that the panel may lack.
+	jobs := r.withUpstream(j)
+	all, _, err := status.Read(ctx, r.client, jobs) // the list shows the warnings
+	if err != nil {
+		return Panel{}, r.explainError(ctx, err)
+	}
+	rows := r.readRows(ctx, jobs[:1], all[:1])
+
+	command := s.Command(c)
+	panel, err := readPanel(ctx, c, j, status.WithCommands(all, command)[0].Dated(), at, command)
+	if err != nil {
+		return Panel{}, r.explainError(ctx, err)
+	}
+
+	if len(rows) > 0 && ctx.Err() == nil { // a canceled reading lacks optional data
+		panel.Row = &rows[0]
+		s.updateRow(rows[0])
+	}
+	return panel, nil
 }
 
 // reloadJob returns a listed job with its current trigger and settings, because the list's can be ten minutes old.
@@ -68,7 +89,8 @@ func (r *reading) reloadJob(ctx context.Context, name string) (*operator.Client,
 	notFound := fmt.Errorf("job %s not found: select a job from the list", show.Quote(name))
 	// A lost job is listed under its lock's name if another job has its label.
 	hasName := func(j catalog.Job) bool { return j.Name() == name || j.Spec.Name == name }
-	if !slices.ContainsFunc(r.jobs, hasName) {
+	listed := slices.IndexFunc(r.jobs, hasName)
+	if listed < 0 {
 		return nil, catalog.Job{}, notFound
 	}
 	c, err := r.client.Reload(ctx)
@@ -83,20 +105,32 @@ func (r *reading) reloadJob(ctx context.Context, name string) (*operator.Client,
 	if i < 0 {
 		return nil, catalog.Job{}, notFound
 	}
-	return c, jobs[i], nil
+
+	j := jobs[i]
+	j.Label = r.jobs[listed].Label // the name identifies the row
+	return c, j, nil
 }
 
-func readPanel(ctx context.Context, c *operator.Client, j catalog.Job, at string, command func(...string) string) (Panel, error) {
+// withUpstream returns j, followed by the listed jobs that it runs after, directly or indirectly.
+func (r *reading) withUpstream(j catalog.Job) []catalog.Job {
+	jobs := []catalog.Job{j}
+	for i := 0; i < len(jobs); i++ {
+		for _, lock := range jobs[i].Spec.Upstream() {
+			takesLock := func(other catalog.Job) bool { return other.Spec.Name == lock }
+			if listed := slices.IndexFunc(r.jobs, takesLock); listed >= 0 && !slices.ContainsFunc(jobs, takesLock) {
+				jobs = append(jobs, r.jobs[listed])
+			}
+		}
+	}
+	return jobs
+}
+
+func readPanel(ctx context.Context, c *operator.Client, j catalog.Job, state status.Status, at string, command func(...string) string) (Panel, error) {
 	diagnosis, err := diagnose.Why(ctx, c, j.Spec.Name, at, command)
 	if err != nil {
 		return Panel{}, err
 	}
-	all, _, err := status.Read(ctx, c, []catalog.Job{j}) // the list shows the warnings
-	if err != nil {
-		return Panel{}, err
-	}
 
-	state := status.WithCommands(all, command)[0]
 	text := withReadableTimes(plainText(c), j, state)
 	panel := Panel{Answer: text(diagnosis.Text), Steps: stepsOf(diagnosis, text)}
 	for _, work := range state.Unfinished {

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/solotick/solotick/internal/base/loopback"
@@ -35,7 +36,8 @@ type Config struct {
 // Server shares one reading of the jobs among all tabs. It is safe for concurrent use.
 type Server struct {
 	Config
-	turn chan struct{} // holds a value while a caller reads
+	turn     chan struct{} // holds a value while a caller reads the list
+	readings atomic.Int64  // counts the readings of the list and of panels
 
 	mu   sync.Mutex
 	last *reading
@@ -113,8 +115,15 @@ func (s *Server) Refresh(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.last = &next
+	s.last = next.withNewer(s.last.shown.Jobs...) // a panel may have loaded meanwhile
 	return next.err
+}
+
+// updateRow gives every tab the row that a panel has read.
+func (s *Server) updateRow(row Row) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last = s.last.withNewer(row)
 }
 
 func (s *Server) latest() *reading {
