@@ -43,7 +43,7 @@ func BadgeOf(outcome string) Badge {
 type Health struct {
 	Badge
 	Rank int    `json:"rank"` // the lowest is the worst
-	Why  string `json:"why"`  // set if the job is unhealthy or stopped
+	Why  string `json:"why"`  // what needs attention, if anything
 }
 
 // HealthOf returns the badge of a job's level, with the cause from its report.

@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/internal/toolkit/webui"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // Monitoring is what [health.Assess] needs in addition to a job's lock.
@@ -84,7 +85,17 @@ func (j *JobView) noteUnrecorded(r *Run) {
 // health returns a job's health. The mutex must be held.
 func (b *Board) health(j *JobView) Health {
 	r := b.current(j)
-	return webui.HealthOf(r.Level(), r)
+	level := r.Level()
+	h := webui.HealthOf(level, r)
+
+	// A run's own error is complete, whereas the lock item stores only its start.
+	last := cmp.Or(j.Last, &Ended{})
+	failed := last.Badge.Kind == "failed" || last.Outcome == string(singleton.OutOfTime)
+	failsByLastRun := level == health.Failing && r.Lock.Chain == nil
+	if failed && (failsByLastRun || h.Why == "") {
+		h.Why = cmp.Or(last.Why, h.Why)
+	}
+	return h
 }
 
 // current returns a job's report, with what only the emulator knows about its processes. The mutex must be held.

@@ -71,19 +71,34 @@ func TestRunThatAsksToWaitReportsNoProgress(t *testing.T) {
 
 // `solotick status` calls a holder dead as soon as its lease has expired.
 func TestExpiredLeaseIsNotHealthyUnlessHolderIsAlive(t *testing.T) {
-	for holder, want := range map[string]string{"log]1": "healthy", "a process before the restart": "retrying"} {
+	for holder, want := range map[string]string{"log]1": "healthy", "a process before the restart": "failing"} {
 		b, emit := boardOfOneJob()
+		b.SetJobs([]project.Function{{Spec: job.Spec{Name: "push"}}})
 		emit(lambda.EventStarting, lambda.Event{})
 		emit(lambda.EventInvocation, lambda.Event{Payload: []byte("{}")})
 
 		now := time.Now()
-		lock := control.State{
+		b.SetLock(control.State{
 			Job: "push", Token: 1, Owner: "owner", Holder: holder, Lease: 5 * time.Second, Renewed: now.Add(-10 * time.Second),
-			Run: &control.Record{Tick: now, Started: now}, Chain: &control.Chain{Tick: now, Attempts: 1},
-		}
-		b.SetLock(lock)
+			Run: &control.Record{Tick: now, Started: now},
+		})
 		if got := b.Since(0).Jobs[0].Health.Text; got != want {
 			t.Errorf("holder %q: got %s, want %s", holder, got, want)
 		}
+	}
+}
+
+func TestFailingJobShowsWholeErrorOfLastRun(t *testing.T) {
+	b, emit := boardOfOneJob()
+	b.SetJobs([]project.Function{{Spec: job.Spec{Name: "push"}}})
+	emit(lambda.EventStarting, lambda.Event{})
+	emit(lambda.EventInvocation, lambda.Event{Payload: []byte("{}")})
+	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"run ended","request_id":"request","token":1,"outcome":"failed","error":"no price for order 7"}`})
+	emit(lambda.EventEnded, lambda.Event{Result: &lambda.Result{}})
+
+	now := time.Now()
+	b.SetLock(control.State{Job: "push", Token: 1, Prev: &control.Record{Tick: now, Started: now, Ended: now, Outcome: "failed", Err: "no price…"}})
+	if h := b.Since(0).Jobs[0].Health; h.Text != "failing" || h.Why != "no price for order 7" {
+		t.Errorf("health = %+v", h)
 	}
 }

@@ -148,14 +148,9 @@ export class Job extends Row {
     this.root.classList.toggle("paused", Boolean(state.paused));
     this.root.classList.toggle("held", Boolean(state.holder));
     if (!state.last) write(this.last, state.done ? "No run since startup" : "No run yet");
-    // A run's own error is complete, whereas the lock item stores only its start.
-    const { last } = state;
-    const failed = last?.look.kind === "failed" || last?.outcome === "out_of_time";
-    const failsWithoutChain = health.text === "failing" && !state.chain;
-    const error = failed && (failsWithoutChain || !health.why) ? last.why : "";
     // The description keeps the line, so that the buttons below it do not move.
-    write(this.why, error || health.why || last?.why || state.about || state.schedule);
-    this.why.classList.toggle("routine", !error && !health.why);
+    write(this.why, health.why || state.last?.why || state.about || state.schedule);
+    this.why.classList.toggle("routine", !health.why);
     write(this.cursor, state.cursor ? `The next run resumes from ${state.cursor}` : "");
     this.due.classList.toggle("inactive", Boolean(state.trouble));
     write(this.due, whenDue(state));
