@@ -89,8 +89,8 @@ func TestRevisionChangesWithJob(t *testing.T) {
 		s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
 		p := newSite(s)
 		p.watch(5 * time.Second)
-		fire := func(hour time.Duration) {
-			s.Fire("report", simulation.Night.Add(hour*time.Hour))
+		fire := func(after time.Duration) {
+			s.Fire("report", simulation.Night.Add(after))
 			s.Settle()
 		}
 
@@ -102,7 +102,7 @@ func TestRevisionChangesWithJob(t *testing.T) {
 			{"pause", func() { p.pause("ana", "migration") }},
 			{"other operator", func() { p.pause("ben", "migration") }},
 			{"other reason", func() { p.pause("ben", "audit") }},
-			{"paused run, which only the history shows", func() { fire(1) }},
+			{"paused run, which only the history shows", func() { fire(time.Hour) }},
 		} {
 			before := p.panel("report").Row.Revision
 			if p.watch(nextReading).Jobs[0].Revision != before {
@@ -143,6 +143,28 @@ func TestRevisionIgnoresHeartbeats(t *testing.T) {
 					t.Errorf("the revision of %s has changed", row.Name)
 				}
 			}
+		}
+	})
+}
+
+// The list knows the upstream job's old trigger, so the panel's row must come from that trigger too.
+func TestRevisionOfDownstreamJobIsStableAfterUpstreamEdit(t *testing.T) {
+	simulation.Run(t, simulation.Options{}, func(s *simulation.Installation) {
+		upstream := s.Deploy(&simulation.Function{Name: "import", Schedule: simulation.Hourly, Spec: `{"finishWithin":"1h"}`})
+		s.Deploy(&simulation.Function{Name: "summary", Spec: `{"finishWithin":"1h","after":"import"}`})
+		s.PassTicks(upstream, 1)
+		s.DropTicks = true
+		s.Until(simulation.Night.Add(61 * time.Minute))
+		p := newSite(s)
+		p.watch(5 * time.Second)
+		s.Disable("import")
+
+		panel := p.panel("summary")
+		if !strings.Contains(panel.Row.Health.Why, "waiting for import") {
+			t.Fatalf("summary is not waiting: %+v", panel.Row)
+		}
+		if row := p.watch(nextReading).Jobs[1]; row.Revision != panel.Row.Revision {
+			t.Errorf("the list has %+v, and the panel has %+v", row, panel.Row)
 		}
 	})
 }
