@@ -50,8 +50,12 @@ func TestTableListsPlainLocks(t *testing.T) {
 		if got := names(p.watch(5 * time.Minute)); got != "sweeper" {
 			s.Errorf("after a lock expired, got %q", got)
 		}
-		if scans := p.takeRequests()["Scan"]; scans != 1 {
+		requests := p.takeRequests()
+		if scans := requests["Scan"]; scans != 1 {
 			s.Errorf("got %d scans, want one for similar names", scans)
+		}
+		if queries := requests["Query"]; queries != 0 {
+			s.Errorf("got %d queries for the history of a lock that is not listed", queries)
 		}
 	})
 }
