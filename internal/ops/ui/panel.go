@@ -57,7 +57,6 @@ type Cell struct {
 // Never call it on a timer. Like `why`, it receives dead letters, which briefly hides them from other readers.
 func (s *Server) explain(ctx context.Context, name, at string) (Panel, error) {
 	r := *s.latest()
-	r.number = s.readings.Add(1)
 	c, j, err := r.reloadJob(ctx, name)
 	if err != nil {
 		return Panel{}, r.explainError(ctx, err)
@@ -65,6 +64,7 @@ func (s *Server) explain(ctx context.Context, name, at string) (Panel, error) {
 
 	// Read the row first and as the list does. The list then notices exactly the changes that the panel may lack.
 	jobs := r.withUpstream(j)
+	r.number = s.readings.Add(1)
 	all, _, err := status.Read(ctx, r.client, jobs) // the list shows the warnings
 	if err != nil {
 		return Panel{}, r.explainError(ctx, err)

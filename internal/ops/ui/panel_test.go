@@ -55,22 +55,28 @@ type doFunc func(*http.Request) (*http.Response, error)
 
 func (f doFunc) Do(r *http.Request) (*http.Response, error) { return f(r) }
 
+// delayNextResponse delays the response to the next AWS request after each call of the returned function.
+func (p *site) delayNextResponse(d time.Duration) (arm func()) {
+	var armed atomic.Bool
+	p.config.HTTPClient = doFunc(func(r *http.Request) (*http.Response, error) {
+		response, err := p.Do(r)
+		if armed.Swap(false) {
+			time.Sleep(d)
+		}
+		return response, err
+	})
+	return func() { armed.Store(true) }
+}
+
 func TestSlowReadingKeepsNewerRowOfPanel(t *testing.T) {
 	simulation.Run(t, manual, func(s *simulation.Installation) {
 		s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
 		p := newSite(s)
-		var delaysNext atomic.Bool
-		p.config.HTTPClient = doFunc(func(r *http.Request) (*http.Response, error) {
-			response, err := p.Do(r)
-			if delaysNext.Swap(false) {
-				time.Sleep(2 * time.Second)
-			}
-			return response, err
-		})
+		delay := p.delayNextResponse(2 * time.Second)
 		p.watch(5 * time.Second)
 		time.Sleep(nextReading)
 
-		delaysNext.Store(true)
+		delay()
 		var tab sync.WaitGroup
 		tab.Go(func() { p.watch(5 * time.Second) })
 		time.Sleep(time.Second)
@@ -80,6 +86,28 @@ func TestSlowReadingKeepsNewerRowOfPanel(t *testing.T) {
 
 		if row := p.watch(time.Second).Jobs[0]; row.Paused == nil {
 			t.Errorf("the list has lost the pause: %+v", row)
+		}
+	})
+}
+
+func TestListReplacesRowThatPanelReadDuringDiscovery(t *testing.T) {
+	simulation.Run(t, manual, func(s *simulation.Installation) {
+		s.Deploy(&simulation.Function{Name: "report", Schedule: simulation.Hourly})
+		p := newSite(s)
+		delay := p.delayNextResponse(5 * time.Second)
+		p.watch(5 * time.Second)
+		time.Sleep(10 * time.Minute)
+
+		delay()
+		var tab sync.WaitGroup
+		tab.Go(func() { p.watch(10 * time.Second) })
+		time.Sleep(time.Second)
+		p.panel("report")
+		p.pause("ana", "migration")
+		tab.Wait()
+
+		if row := p.watch(time.Second).Jobs[0]; row.Paused == nil {
+			t.Errorf("the list has read the pause, but shows %+v", row)
 		}
 	})
 }
