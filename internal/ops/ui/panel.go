@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"reflect"
 	"slices"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/monitor/catalog"
+	"github.com/solotick/solotick/internal/monitor/discovery"
 	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/diagnose"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -62,10 +64,16 @@ func (s *Server) explain(ctx context.Context, name, at string) (Panel, error) {
 		return Panel{}, r.explainError(ctx, err)
 	}
 
+	jobs := []catalog.Job{j}
+	if r.hasSettings(c, j) {
+		jobs = r.withUpstream(j)
+	} else {
+		s.edits.Add(1) // the list must find its jobs again, or it would restore the old row
+	}
+
 	// Read the row first and as the list does. The list then notices exactly the changes that the panel may lack.
-	jobs := r.withUpstream(j)
 	r.number = s.readings.Add(1)
-	all, _, err := status.Read(ctx, r.client, jobs) // the list shows the warnings
+	all, _, err := status.Read(ctx, c, jobs) // the list shows the warnings
 	if err != nil {
 		return Panel{}, r.explainError(ctx, err)
 	}
@@ -109,6 +117,32 @@ func (r *reading) reloadJob(ctx context.Context, name string) (*operator.Client,
 	j := jobs[i]
 	j.Label = r.jobs[listed].Label // the name identifies the row
 	return c, j, nil
+}
+
+// hasSettings reports whether the list has the same settings as c, for j and for all jobs upstream of j.
+func (r *reading) hasSettings(c *operator.Client, j catalog.Job) bool {
+	listed := slices.IndexFunc(r.jobs, func(other catalog.Job) bool { return other.Spec.Name == j.Spec.Name })
+	return listed >= 0 && reflect.DeepEqual(settingsOf(r.client, r.jobs[listed]), settingsOf(c, j))
+}
+
+// settingsOf returns j and all jobs upstream of it, by lock name. An unknown job is zero.
+func settingsOf(c *operator.Client, j catalog.Job) map[string]catalog.Job {
+	all := map[string]catalog.Job{}
+	var add func(lock string, job catalog.Job)
+	add = func(lock string, job catalog.Job) {
+		job.Found = nil // it depends on which other functions the client has read
+		all[lock] = job
+		for _, next := range job.Spec.Upstream() {
+			if _, added := all[next]; !added {
+				upstream, _ := c.UpstreamJob(j, next)
+				upstream.Unlocked = discovery.Unlocked{} // only a selected job knows its accepted triggers
+				add(next, upstream)
+			}
+		}
+	}
+
+	add(j.Spec.Name, j)
+	return all
 }
 
 // withUpstream returns j, followed by the listed jobs that it runs after, directly or indirectly.

@@ -175,7 +175,6 @@ func TestRevisionIgnoresHeartbeats(t *testing.T) {
 	})
 }
 
-// The list knows the upstream job's old trigger, so the panel's row must come from that trigger too.
 func TestRevisionOfDownstreamJobIsStableAfterUpstreamEdit(t *testing.T) {
 	simulation.Run(t, simulation.Options{}, func(s *simulation.Installation) {
 		upstream := s.Deploy(&simulation.Function{Name: "import", Schedule: simulation.Hourly, Spec: `{"finishWithin":"1h"}`})
@@ -184,13 +183,12 @@ func TestRevisionOfDownstreamJobIsStableAfterUpstreamEdit(t *testing.T) {
 		s.DropTicks = true
 		s.Until(simulation.Night.Add(61 * time.Minute))
 		p := newSite(s)
-		p.watch(5 * time.Second)
+		if row := p.watch(5 * time.Second).Jobs[1]; !strings.Contains(row.Health.Why, "waiting for import") {
+			t.Fatalf("summary is not waiting: %+v", row)
+		}
 		s.Disable("import")
 
 		panel := p.panel("summary")
-		if !strings.Contains(panel.Row.Health.Why, "waiting for import") {
-			t.Fatalf("summary is not waiting: %+v", panel.Row)
-		}
 		if row := p.watch(nextReading).Jobs[1]; row.Revision != panel.Row.Revision {
 			t.Errorf("the list has %+v, and the panel has %+v", row, panel.Row)
 		}

@@ -38,6 +38,7 @@ type Server struct {
 	Config
 	turn     chan struct{} // holds a value while a caller reads the list
 	readings atomic.Int64  // counts the readings of the list and of panels
+	edits    atomic.Int64  // counts the panels that found other settings than the list has
 
 	mu   sync.Mutex
 	last *reading
@@ -96,8 +97,8 @@ func (s *Server) serveJob(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(panel) // fails only if the viewer is gone
 }
 
-// Refresh reads the jobs unless the last reading is recent, and returns the error of the last reading.
-// If ctx is canceled, the last reading stays.
+// Refresh reads the jobs unless the last reading is recent and has their current settings. It returns the error
+// of the last reading. If ctx is canceled, the last reading stays.
 func (s *Server) Refresh(ctx context.Context) error {
 	select {
 	case s.turn <- struct{}{}:
@@ -106,7 +107,7 @@ func (s *Server) Refresh(ctx context.Context) error {
 		return ctx.Err()
 	}
 	last := s.latest()
-	if wallClock().Before(last.next) {
+	if wallClock().Before(last.next) && last.edits == s.edits.Load() {
 		return last.err
 	}
 	next := s.read(ctx, *last)
