@@ -101,8 +101,9 @@ func LastRunFailed(lock control.State, now time.Time) bool {
 	}
 	run := LastRun(lock)
 	outcome := singleton.Outcome(run.Outcome)
-	unfinished := run.Tick.After(lock.Tick) // false for a completed tick, and for a run without a tick
-	return unfinished && !Waited(&run) && (outcome.IsError() || outcome == Released)
+	unfinished := run.Tick.After(lock.Tick)     // false for a completed tick, and for a run without a tick
+	died := run.Ended.IsZero() && outcome == "" // another lock client has freed the dead run's lock
+	return unfinished && !Waited(&run) && (died || outcome.IsError() || outcome == Released)
 }
 
 // Unit is the job's own lock or the lock of one partition.
