@@ -12,7 +12,8 @@ import (
 
 const (
 	versionInterval = 10 * time.Second // interval between document versions
-	writeDuration   = 3 * time.Second  // writes are slow so that runs are visible in the web UI
+	// Downloads are slow, so that a user of the web UI has time to freeze a run before its upload.
+	downloadDuration = 3 * time.Second
 )
 
 // newDocuments serves /source and /target. The source's document changes periodically. The
@@ -27,6 +28,8 @@ func newDocuments(now func() time.Time) http.Handler {
 			w.WriteHeader(http.StatusNotModified)
 			return
 		}
+
+		time.Sleep(downloadDuration)
 		_, _ = io.WriteString(w, name) // fails only if the client disconnected
 	})
 	mux.Handle("/target", fence.Handler(&fence.MemoryStore{}, t))
@@ -41,7 +44,6 @@ type target struct {
 
 func (t *target) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPut {
-		time.Sleep(writeDuration)
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.etag = r.Header.Get("ETag")

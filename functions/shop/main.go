@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
 	"net/http"
@@ -21,13 +22,16 @@ import (
 )
 
 func main() {
-	if err := run(context.Background()); err != nil {
+	address := flag.String("listen", "127.0.0.1:7071", "the address in the jobs' variables; see local.env")
+	flag.Parse()
+
+	if err := run(context.Background(), *address); err != nil {
 		fmt.Fprintln(os.Stderr, "shop:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context) error {
+func run(ctx context.Context, address string) error {
 	s := orderGenerator{table: os.Getenv("SOLOTICK_ORDERS_TABLE"), client: dynamodb.New(dynamodb.Options{
 		Region: os.Getenv("AWS_REGION"), BaseEndpoint: aws.String(os.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
 		Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
@@ -39,7 +43,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:7071") // must match local.env
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}
