@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/solotick/solotick/internal/base/attribute"
 	"github.com/solotick/solotick/internal/base/lockitem"
+	"github.com/solotick/solotick/internal/base/wait"
 	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -32,6 +34,7 @@ type dateRunner struct {
 	function string
 	offset   atomic.Int64                   // simulated time minus real time
 	active   atomic.Pointer[dateSimulation] // nil while idle
+	turn     atomic.Pointer[chan struct{}]  // closed when the latest simulated tick ends
 }
 
 // dateSimulation controls a simulation in progress, which runs a job once for each tick in a
@@ -65,7 +68,57 @@ func (r *dateRunner) awaitIdle(ctx context.Context) bool {
 	}
 }
 
+// awaitTick waits for the simulated tick in progress, if any, or until ctx is canceled.
+func (r *dateRunner) awaitTick(ctx context.Context) {
+	if turn := r.turn.Load(); turn != nil {
+		select {
+		case <-*turn:
+		case <-ctx.Done():
+		}
+	}
+}
+
 func (r *dateRunner) setNow(tick time.Time) { r.offset.Store(int64(time.Until(tick))) }
+
+// takeTurn lets a job's real runs go first, and then keeps further events in Lambda's queue until the returned
+// function is called. A real run that met a simulated holder would be skipped, and its tick would lose its retry.
+func (p *Playground) takeTurn(ctx context.Context, j *deployedJob) (end func(), err error) {
+	for {
+		release, err := p.Lambda.HoldEvents(j.function)
+		if err != nil {
+			return nil, err
+		}
+
+		continues, err := p.awaitRealRuns(ctx, j)
+		if err == nil && !continues {
+			turn := make(chan struct{})
+			j.dates.turn.Store(&turn)
+			return func() { release(); close(turn) }, nil
+		}
+
+		release()
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// awaitRealRuns waits for a job's real runs to end. It reports whether an unfinished tick is ready to continue.
+func (p *Playground) awaitRealRuns(ctx context.Context, j *deployedJob) (continues bool, err error) {
+	busy := func(env lambda.Environment) bool { return env.RequestID != "" }
+	for slices.ContainsFunc(p.Lambda.Environments(j.function), busy) {
+		if !wait.For(ctx, 20*time.Millisecond) {
+			return false, context.Cause(ctx)
+		}
+	}
+
+	state, err := p.LockState(ctx, j.Spec.Name)
+	if err != nil || state.Chain == nil {
+		return false, err
+	}
+	_, err = p.Reconcile(ctx, j.Spec.Name) // the observer's own checks rarely find the lock free during a range
+	return p.Lambda.HasDueEvent(j.function), err
+}
 
 // dateLocks manages the locks for simulated dates.
 type dateLocks struct {
@@ -109,12 +162,7 @@ func (l *dateLocks) now(caller string) time.Time {
 // holdSchedule acquires a job's regular lock for a simulated run. If a real run has died with the lock, that run
 // becomes the job's previous run. A plain takeover would delete its record, and the job would look healthy.
 func (l *dateLocks) holdSchedule(ctx context.Context, spec job.Spec) (*lockkit.Lease, error) {
-	key, err := l.schedules.Key(spec.Name)
-	if err != nil {
-		return nil, err
-	}
-	table := aws.String(l.schedules.Table())
-	before, err := l.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: table, Key: key, ConsistentRead: aws.Bool(true)})
+	before, err := readLockItem(ctx, l.schedules, spec.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -125,17 +173,13 @@ func (l *dateLocks) holdSchedule(ctx context.Context, spec job.Spec) (*lockkit.L
 	}
 
 	former, tookOver := lease.Takeover()
-	owner, _ := before.Item[lockitem.AttrOwner].(*types.AttributeValueMemberS)
-	run := before.Item[lockitem.AttrRun]
+	owner, _ := before[lockitem.AttrOwner].(*types.AttributeValueMemberS)
+	run := before[lockitem.AttrRun]
 	if !tookOver || run == nil || owner == nil || owner.Value != former.Owner {
 		return lease, nil
 	}
 
-	_, err = l.client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
-		TableName: table, Key: key, UpdateExpression: aws.String("SET #prev = :run"),
-		ExpressionAttributeNames: map[string]string{"#prev": lockitem.AttrPrev}, ExpressionAttributeValues: lockkit.Item{":run": run},
-	})
-	if err != nil {
+	if err := setPreviousRun(ctx, l.schedules, spec.Name, run); err != nil {
 		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
 		return nil, errors.Join(err, lease.Release(bounded))
@@ -223,27 +267,6 @@ func (p *Playground) adoptSimulatedToken(ctx context.Context, name string) error
 	}
 	defer p.showLock(ctx, name)
 	return p.raiseToken(ctx, name, s.Token)
-}
-
-// resolveHolder shows which process is running a simulated date. During such a run, the job's
-// regular lock has the placeholder holder datesHolder. resolveHolder replaces the placeholder
-// with the holder from the simulation's lock table.
-func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (control.State, error) {
-	if state.Holder != datesHolder {
-		return state, nil
-	}
-	simulated, err := l.controls.Look(ctx, state.Job)
-	state.Owner = simulated.Owner
-	state.Holder = simulated.Holder
-	state.Lease = simulated.Lease
-	state.Renewed = simulated.Renewed
-	state.Run = simulated.Run
-	if simulated.Chain != nil { // otherwise the previous real run decides the job's health
-		state.Prev = simulated.Prev
-	}
-	state.Chain = simulated.Chain
-	state.Partitions = simulated.Partitions
-	return state, err
 }
 
 // dateFunction derives the function for simulated dates from the job's regular function.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -30,21 +31,39 @@ const firstYear, lastYear = 1970, 2199
 // otherwise send a year of real emails or payments within a minute.
 var ErrDatesWithProfile = errors.New("cannot simulate dates with --profile, because each run would reach the real account: omit --profile, or deliver a tick that is due now")
 
-// ticks returns the job's due times within d.
+// ticks returns the job's due times within d. Its errors name the command's flags.
 func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
+	return d.parseTicks(spec, func(zone *time.Location) (first, last time.Time, err error) {
+		if d.From == "" || d.To == "" {
+			return first, last, errors.New("incomplete date range: both --from and --to are required, such as 2027-01-01 and 2027-12-31")
+		}
+		return when.Range(d.From, d.To, zone, time.Now())
+	})
+}
+
+// formTicks is like ticks for the web UI's form, which has no flags.
+func (d Dates) formTicks(spec job.Spec) ([]time.Time, error) {
+	return d.parseTicks(spec, func(zone *time.Location) (first, last time.Time, err error) {
+		if d.From == "" || d.To == "" {
+			return first, last, errors.New("incomplete date range: choose a start and an end")
+		}
+		return when.Span(d.From+when.SpanSeparator+d.To, zone, time.Now())
+	})
+}
+
+func (d Dates) parseTicks(spec job.Spec, parse func(*time.Location) (first, last time.Time, err error)) ([]time.Time, error) {
 	times, zone, err := parseSchedule(spec)
 	if err != nil {
 		return nil, err
 	}
-	first, last, err := when.Range(d.From, d.To, zone, time.Now())
-	switch {
-	case err != nil:
+	first, last, err := parse(zone)
+	if err != nil {
 		return nil, err
-	case first.IsZero() || last.IsZero():
-		return nil, errors.New("incomplete date range: both --from and --to are required, such as 2027-01-01 and 2027-12-31")
-	case first.Year() < firstYear || last.Year() > lastYear:
+	}
+	if first.Year() < firstYear || last.Year() > lastYear {
 		return nil, fmt.Errorf("invalid date range %s to %s: schedules support the years %d to %d", d.From, d.To, firstYear, lastYear)
 	}
+
 	var all []time.Time
 	for t := times.Next(first.Add(-time.Millisecond)); !t.IsZero() && !t.After(last); t = times.Next(t) {
 		if len(all) == maxDates {
@@ -119,7 +138,12 @@ type StoppedError struct {
 }
 
 func (e *StoppedError) Error() string {
-	return fmt.Sprintf("stopped at tick %s: %v. To continue, start a new range at that tick", e.At, e.Err)
+	return fmt.Sprintf("stopped at tick %s: %s", e.At, e.advice())
+}
+
+// advice returns the cause, and how to continue.
+func (e *StoppedError) advice() string {
+	return strings.TrimSuffix(e.Err.Error(), ".") + ". To continue, start a new range at that tick"
 }
 
 func (e *StoppedError) Unwrap() error { return e.Err }
@@ -180,17 +204,31 @@ func (p *Playground) simulateTicks(ctx context.Context, job string, ticks []time
 		if progress.Begins != nil {
 			progress.Begins(i+1, len(ticks), at)
 		}
+		shown := board.Simulation{Completed: i, Total: len(ticks), Tick: tick.UnixMilli()}
+		p.Board.SetSimulation(job, shown)
+
 		if err := p.simulateTick(ctx, stoppable, job, before, tick, progress); err != nil {
-			return &StoppedError{At: at, Err: err}
+			stopped := &StoppedError{At: at, Err: err}
+			shown.Stopped = stopped.advice()
+			p.Board.SetSimulation(job, shown)
+			return stopped
 		}
 		before = tick
 	}
+
+	p.Board.SetSimulation(job, board.Simulation{Completed: len(ticks), Total: len(ticks), Tick: before.UnixMilli()})
 	return nil
 }
 
 // simulateTick runs a tick to completion. If a run is out of time, simulateTick retries it as
 // Lambda would, but without a delay.
 func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, before, tick time.Time, progress Progress) error {
+	endTurn, err := p.takeTurn(stoppable, p.job(job))
+	if err != nil {
+		return causeOf(stoppable, err)
+	}
+	defer endTurn()
+
 	for retries := 0; ; retries++ {
 		run, err := p.simulateOnce(ctx, stoppable, job, before, tick, progress)
 		switch {

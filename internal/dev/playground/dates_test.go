@@ -140,6 +140,16 @@ func TestDatesStopsAtFailedRun(t *testing.T) {
 	if all := written(ctx, t, p); len(all) != 2 {
 		t.Errorf("invoices = %s", all)
 	}
+	if s := p.Board.Since(0).Jobs[0].Simulation; s.Completed != 2 || s.Total != 12 || !strings.Contains(s.Stopped, "no paper") {
+		t.Errorf("simulation = %+v, want it to end after 2 of 12 ticks", s)
+	}
+}
+
+func TestStoppedErrorHasOneFullStop(t *testing.T) {
+	err := &StoppedError{At: "02:00", Err: errors.New("Its process was killed.")} //nolint:staticcheck // a run's explanation is a sentence
+	if strings.Contains(err.Error(), "..") {
+		t.Error(err)
+	}
 }
 
 // A run that is out of time is retried immediately.
@@ -171,25 +181,25 @@ func TestDatesExcludesScheduledRuns(t *testing.T) {
 	if _, err := p.Deliver(invoices.Name, time.Now(), 1); err != nil {
 		t.Fatal(err)
 	}
-	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Simulated && r.Ended != 0 }); err != nil || run.Outcome != "skipped" {
-		t.Errorf("a run during the simulation ended as %s, %v", run.Outcome, err)
+	if !p.Lambda.HasDueEvent(p.job(invoices.Name).function) {
+		t.Error("a real tick did not wait for the simulated run")
 	}
 	if holder := p.Board.Since(0).Jobs[0].Holder; holder == nil || !strings.HasPrefix(holder.Environment, "acme-invoices-dates-") {
 		t.Errorf("holder = %+v", holder)
 	}
 	release()
 	simulating.Wait()
-	if _, err := p.Deliver(invoices.Name, time.Now(), 1); err != nil {
-		t.Fatal(err)
+
+	runs := p.Board.Since(0).Runs
+	if len(runs) != 3 || runs[1].Simulated {
+		t.Fatalf("runs = %+v, want the real run between the simulated runs", runs)
 	}
-	last, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Simulated && r.Outcome == "completed" })
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range p.Board.Since(0).Runs {
-		if r.Simulated && (r.Token == 0 || r.Token >= last.Token) {
-			t.Errorf("simulated run has token %d, later scheduled run has token %d", r.Token, last.Token)
+	var token int64
+	for _, r := range runs {
+		if r.Outcome != "completed" || r.Token <= token {
+			t.Errorf("run %d ended as %q with token %d, after token %d", r.ID, r.Outcome, r.Token, token)
 		}
+		token = r.Token
 	}
 }
 
@@ -222,7 +232,7 @@ func TestDatesActionsStartAndStop(t *testing.T) {
 	}
 	p.job(invoices.Name).dates.awaitIdle(ctx)
 	year.To = "2024-12-31"
-	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "--to 2024-12-31") {
+	if err := p.do(ctx, year); err == nil || !strings.HasPrefix(err.Error(), "the end 2024-12-31") {
 		t.Error(err)
 	}
 	previous := time.Now().UnixMilli()

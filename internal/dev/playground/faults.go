@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
 )
 
-// heldRequests tracks the DynamoDB requests that injected faults are delaying.
+// heldRequests tracks the requests that injected faults are delaying.
 type heldRequests struct {
 	sync.Map // fault to *endpoint.Hold
 }
@@ -45,7 +47,10 @@ func (h *heldRequests) release(faults ...fault) {
 	}
 }
 
-// freeze suspends a process, if possible with a write in flight. This is the worst case for a
+// writeWait is how long freeze waits for a holder's next fenced write.
+const writeWait = 5 * time.Second
+
+// freeze suspends a process, if possible with a fenced write in flight. This is the worst case for a
 // lock: the write arrives on thaw, before the process can check its lease.
 func (p *Playground) freeze(ctx context.Context, id string) error {
 	env, err := p.environment(id)
@@ -53,10 +58,46 @@ func (p *Playground) freeze(ctx context.Context, id string) error {
 		return err
 	}
 	caller := endpoint.CallerOf(env.LogStream)
-	write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller && c.Operation == "TransactWriteItems" })
-	// Wait for a write only if the job uses transactions.
-	sent := p.Board.ExpectsTransaction(id) && occursWithin(ctx, write.Arrived, 1500*time.Millisecond)
+	write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller && c.IsFencedWrite() })
+
+	run, holds := p.Board.HoldingRun(id)
+	if !holds || env.State != lambda.StateBusy {
+		return p.freezeWith(id, write, false)
+	}
+
+	p.Board.AddLine(run.Job, "you", "freezing process "+board.NumberOf(id)+" at its next fenced write")
+	waiting, stop := context.WithTimeout(ctx, writeWait)
+	defer stop()
+	ended, sent := p.awaitWrite(waiting, run, write)
+	if ended.Ended != 0 {
+		write.Release()
+		return fmt.Errorf("run %s ended before its process could be frozen: freeze the next run", run.Name)
+	}
+
+	if !sent {
+		p.Board.AddLine(run.Job, "", fmt.Sprintf("no fenced write within %s, so none is in flight: after a takeover, the thawed run stops when it notices that it has lost the lock", writeWait))
+	}
 	return p.freezeWith(id, write, sent)
+}
+
+// awaitWrite waits until a write is intercepted, the run ends or ctx is canceled. It returns the run only if it has
+// ended.
+func (p *Playground) awaitWrite(ctx context.Context, run board.Run, write *endpoint.Hold) (ended board.Run, sent bool) {
+	waiting, stop := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		select {
+		case <-write.Arrived:
+			sent = true
+			stop()
+		case <-waiting.Done():
+		}
+	})
+
+	ended, _ = p.Board.Await(waiting, func(r board.Run) bool { return r.ID == run.ID && r.Ended != 0 }) // zero after an error
+	stop()
+	watching.Wait()
+	return ended, sent
 }
 
 // freezeWith freezes a process, and keeps its write delayed until the process is thawed. The
@@ -92,7 +133,7 @@ func (p *Playground) disconnect(id string) error {
 		return err
 	}
 	caller := endpoint.CallerOf(env.LogStream)
-	p.held.add(fault{id, disconnected}, p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller }))
+	p.held.add(fault{id, disconnected}, p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller && !c.Relayed }))
 	p.Board.SetDisconnected(id, true)
 	return nil
 }

@@ -121,6 +121,10 @@ func functionName(job string) string {
 // callback. One function handles real ticks, and the other handles simulated dates.
 func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) error {
 	own := p.lambdaFunction(j)
+	if err := p.relayURLs(j, own.Env); err != nil {
+		return err
+	}
+
 	dates, err := p.dateFunction(own, j)
 	if err == nil && p.options.Alone && j.Spec.After != "" && j.Env["SOLOTICK_LOCK_TABLE"] == "" {
 		err = override(own.Env, j, "after", "")

@@ -127,12 +127,17 @@ func (p *Playground) LockState(ctx context.Context, job string) (control.State, 
 
 func (p *Playground) showLock(ctx context.Context, job string) {
 	state, err := p.LockState(ctx, job)
-	if err == nil {
-		p.recordToken(job, state.Token)
-		state, err = p.dates.resolveHolder(ctx, state)
+	if err != nil {
+		return // watchLocks retries
 	}
-	if err == nil { // watchLocks retries after an error
+	p.recordToken(job, state.Token)
+
+	if state.Holder != datesHolder {
 		p.Board.SetLock(state)
+		return
+	}
+	if simulated, err := p.dates.controls.Look(ctx, job); err == nil {
+		p.Board.SetSimulatedLock(state, simulated)
 	}
 }
 
@@ -143,9 +148,18 @@ func (p *Playground) showPastRuns(ctx context.Context, job string) {
 		p.Board.AddLine(job, "trouble", "cannot read the saved history: "+err.Error())
 	}
 	for _, e := range slices.Backward(entries) {
-		if run, is := e.Detail.(events.RunEnded); is {
+		switch run := e.Detail.(type) {
+		case events.RunEnded:
 			p.Board.AddPastRun(run)
+		case events.RunStarted: // its end would have replaced it
+			p.Board.AddPastCrash(run)
 		}
+	}
+
+	// A run that crashes immediately does not even publish its start.
+	lock, err := p.LockState(ctx, job)
+	if last := lock.Prev; err == nil && last != nil && last.Ended.IsZero() && last.Tick.After(lock.Tick) {
+		p.Board.AddPastCrash(events.RunStarted{Header: events.Header{Job: job, Tick: last.Tick}})
 	}
 }
 

@@ -45,6 +45,10 @@ type Options struct {
 	Endpoint string
 	// Network simulates network conditions between the functions and DynamoDB.
 	Network endpoint.Network
+	// RelayURLs routes the jobs' requests to local HTTP services through the playground, which can then delay and
+	// show fenced writes. It changes the address in each loopback http URL that a job reads with solotick.URL.
+	// [Run] sets it.
+	RelayURLs bool
 	// Speed divides tick intervals and Lambda retry delays, but not leases. At 60, a five-minute
 	// schedule fires every five seconds. The default is 1.
 	Speed float64
@@ -107,6 +111,7 @@ type Playground struct {
 	dates    dateLocks
 	tokens   sync.Map // the last observed token, by job
 	held     heldRequests
+	relays   relays
 	failures failures
 	yields   failures      // deduplicates warnings about yields without FinishWithin
 	starts   failures      // deduplicates notes about an assumed start
@@ -266,10 +271,11 @@ func (p *Playground) Close(ctx context.Context) error {
 		j.dates.awaitIdle(context.WithoutCancel(ctx)) // the simulation is already canceled
 	}
 
-	var err error
+	err := p.freeCrashedLocks(ctx)
 	if p.Lambda != nil {
-		err = p.Lambda.Close() // waits for the last log event, so the log files can be closed next
+		err = errors.Join(err, p.Lambda.Close()) // waits for the last log event, so the log files can be closed next
 	}
+	err = errors.Join(err, p.relays.close(ctx))
 	if p.logs != nil {
 		err = errors.Join(err, p.logs.Close())
 	}

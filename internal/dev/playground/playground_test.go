@@ -42,6 +42,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv(counterMode) != "" {
 		startCounter()
 	}
+	if os.Getenv(fencedWrite) != "" {
+		startUploader()
+	}
 	if os.Getenv("INVOICE_TABLE") != "" {
 		startInvoices()
 	}

@@ -110,7 +110,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		"tour":    func() error { return p.startTour(ctx, a.Job) },
 		"next":    func() error { return p.startNext(ctx, a.Job) },
 		"dates": func() error {
-			ticks, err := Dates{a.From, a.To}.ticks(j.Spec)
+			ticks, err := Dates{a.From, a.To}.formTicks(j.Spec)
 			if err != nil {
 				return err
 			}

@@ -19,7 +19,6 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/state"
 	"github.com/solotick/solotick/internal/dev/project/schema"
-	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -184,40 +183,6 @@ func (p *Playground) addTables(ctx context.Context, tables []dynamodb.CreateTabl
 		return err
 	}
 	return p.saved.Define(m.defined)
-}
-
-// releaseDeadLocks releases locks that are still held by dead processes of the previous
-// `solotick up`, so that new runs need not wait for the leases to expire. Other holders may be
-// alive and keep their locks.
-func (p *Playground) releaseDeadLocks(ctx context.Context) error {
-	if p.saved == nil || !p.saved.Loaded {
-		return nil
-	}
-	const why = "its holder exited when the previous solotick up stopped"
-	until := time.Now().Add(time.Second) // recently killed processes need time to exit
-	for _, j := range p.jobs().current {
-		lock, err := p.controls.Look(ctx, j.Spec.Name)
-		if err != nil {
-			return err
-		}
-		locks := []control.State{lock}
-		for _, partition := range lock.Partitions {
-			locks = append(locks, partition.State)
-		}
-		for _, lock := range locks {
-			// A lock labeled datesHolder was held by the previous `solotick up` process itself. That
-			// process must have exited, because this process was able to lock the state directory.
-			mayBeAlive := func() bool { return lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) }
-			if !lock.Held() || mayBeAlive() {
-				continue
-			}
-			if err := p.controls.Release(ctx, lock, "solotick up", why); err != nil {
-				return err
-			}
-			p.Board.AddLine(j.Spec.Name, "", "the lock is free: "+why)
-		}
-	}
-	return nil
 }
 
 // memoryTables migrates the in-memory tables to the project's current definitions.

@@ -123,22 +123,14 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	if err != nil {
 		return run, fmt.Errorf("no run acquired the lock: %w", err)
 	}
-	waiting, stop := context.WithCancel(ctx)
-	defer stop()
-	go func() { // exits when waiting is canceled
-		select {
-		case <-write.Arrived:
-			stop()
-		case <-waiting.Done():
-		}
-	}()
-	ended, err := p.Board.Await(waiting, func(r board.Run) bool { return r.ID == run.ID && r.Ended != 0 })
+
+	ended, sent := p.awaitWrite(ctx, run, write)
 	switch {
-	case err == nil && ended.Outcome == string(singleton.Completed):
+	case ended.Outcome == string(singleton.Completed):
 		return run, errors.New("the run ended (completed) without a fenced write; check that the job has work to do")
-	case err == nil:
+	case ended.Ended != 0:
 		return run, fmt.Errorf("the run ended (%s) without a fenced write", ended.Outcome)
-	case ctx.Err() != nil:
+	case !sent:
 		return run, fmt.Errorf("the run sent no fenced write: %w", context.Cause(ctx))
 	}
 	return run, nil

@@ -334,8 +334,8 @@ func TestSimulatedRunIsLabeled(t *testing.T) {
 	if e := view.Environments[0]; !e.Simulated || e.Number != "1 (dates)" {
 		t.Errorf("%+v", e)
 	}
-	if why := view.Jobs[0].Last.Why; !strings.HasPrefix(why, "Simulated tick: 2031-05-01 02:00 UTC") {
-		t.Errorf("Last.Why = %s", why)
+	if last := view.Jobs[0].Last; last != nil {
+		t.Errorf("the simulated run is the job's last run: %+v", last)
 	}
 	if text := view.Lines[0].Text; !strings.HasPrefix(text, "simulating: tick 2031-05-01 02:00 UTC") {
 		t.Errorf("feed line = %s", text)

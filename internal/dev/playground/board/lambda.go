@@ -28,16 +28,18 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 				p.Number += " (dates)"
 			}
 			b.processes = append(b.processes, p)
-			b.beginRun(p, e)
+			if !b.moveRun(p, e) {
+				b.beginRun(p, e)
+			}
 		}
 		switch {
 		case p != nil:
 			p.PID = max(p.PID, e.PID)
 			b.observeProcess(p, e)
 		case e.Kind == lambda.EventRetry:
-			b.addLine(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will retry the tick in %s", e.Delay.Round(100*time.Millisecond)))
+			b.addLine(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will retry run %s in %s", runName(e.RequestID, e.Attempt-1), e.Delay.Round(100*time.Millisecond)))
 		case e.Kind == lambda.EventDeadLetter:
-			b.addLine(e.Time, e.Function, "", "trouble", "retries exhausted: Lambda sent the event to the dead-letter queue")
+			b.addLine(e.Time, e.Function, "", "trouble", deadLetterText(e))
 		}
 		if run := b.runOf(e); run != nil {
 			of = *run
@@ -47,6 +49,28 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 		}
 	})
 	return of
+}
+
+// deadLetterText says why Lambda has given up on an event.
+func deadLetterText(e lambda.Event) string {
+	const result = ", so its event is in the dead-letter queue"
+	name := runName(e.RequestID, e.Attempt)
+	switch {
+	case e.Reason == lambda.EventAgeExceeded:
+		return "request " + runName(e.RequestID, 1) + " reached its maximum age before its next attempt" + result
+	case e.Attempt > 1:
+		return fmt.Sprintf("run %s was the last of %d attempts%s", name, e.Attempt, result)
+	}
+	return "Lambda does not retry run " + name + ", because the function has no retries" + result
+}
+
+// runName returns the [Run.Name] of an attempt.
+func runName(request string, attempt int) string {
+	name := request[:min(len(request), 8)]
+	if attempt > 1 {
+		name += fmt.Sprint("-", attempt)
+	}
+	return name
 }
 
 // runOf returns the run that e belongs to, or nil.
@@ -62,8 +86,12 @@ func (b *Board) observeProcess(p *process, e lambda.Event) {
 	case lambda.EventLog:
 		b.observeLog(p, e)
 	case lambda.EventEnded:
-		if p.run != nil {
-			b.endRun(p, e)
+		if p.run == nil { // a warm process died or timed out before it asked for the event
+			b.beginRun(p, e)
+		}
+		b.endRun(p, e)
+		if p.PID == 0 { // no process started, so none exits
+			p.Exited = ms(e.Time)
 		}
 	case lambda.EventKilled:
 		if e.Reason == lambda.ReasonManual {
@@ -100,16 +128,35 @@ func (b *Board) observeProcess(p *process, e lambda.Event) {
 	}
 }
 
+// moveRun gives a new process the run of a process whose init timed out, because Lambda repeats the init within
+// the same invocation. It reports false if the process starts a new run.
+func (b *Board) moveRun(to *process, e lambda.Event) bool {
+	from := b.findProcess(func(p *process) bool {
+		return p.Job == to.Job && p.Exited != 0 && p.run != nil && p.run.Request == e.RequestID
+	})
+	if from == nil {
+		return false
+	}
+
+	r := from.run
+	from.run = nil
+	b.endSpans(r, e.Time)
+	b.touch(r)
+	r.Environment = to.ID
+	r.Caller = to.caller
+	to.run = r
+	to.Busy = true
+	b.addLine(e.Time, to.Job, to.ID, "", "Lambda starts run "+r.Name+" again in a new process; this start counts toward the function's timeout")
+	return true
+}
+
 // beginRun adds a run for a cold or warm start.
 func (b *Board) beginRun(p *process, e lambda.Event) {
 	b.runID++
 	p.Busy = true
 	p.run = &Run{
-		ID: b.runID, Name: e.RequestID[:min(len(e.RequestID), 8)], Job: p.Job, Environment: p.ID, Attempt: e.Attempt, Began: ms(e.Time),
+		ID: b.runID, Name: runName(e.RequestID, e.Attempt), Job: p.Job, Environment: p.ID, Attempt: e.Attempt, Began: ms(e.Time),
 		Spans: []Span{}, Marks: []Mark{}, Request: e.RequestID, Caller: p.caller, details: &details{}, Simulated: p.Simulated,
-	}
-	if e.Attempt > 1 {
-		p.run.Name += fmt.Sprint("-", e.Attempt)
 	}
 	if p.Disconnected {
 		b.beginSpan(p, "cut", e.Time)
@@ -218,11 +265,21 @@ func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	if result.Takeover != nil {
 		r.TookOver = result.Takeover.Token
 	}
+	if j := b.job(r.Job); j != nil { // one invocation can log the results of several ticks
+		j.record(tickOf(r), r.Outcome)
+	}
 }
 
 func (b *Board) endRun(p *process, e lambda.Event) {
 	r := p.run
 	b.touch(r)
+	died := e.Result.FunctionError == lambda.ErrorExit || e.Result.FunctionError == lambda.ErrorTimeout
+	if next := r.nextTick(); died && next != 0 { // the logged result belongs to an earlier tick
+		r.Tick = next
+		r.Since = 0
+		r.Result = nil
+		r.Outcome = ""
+	}
 	r.details.failure = failureOf(r.Result, e.Result)
 
 	if r.Outcome == "" { // the run logged no result
@@ -240,25 +297,29 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	}
 
 	r.Ended = ms(e.Time)
-	for _, kind := range []string{"frozen", "cut", "debugged"} {
-		b.endSpan(r, kind, e.Time)
-	}
+	b.endSpans(r, e.Time)
 	p.run = nil
 	p.Busy = false
 	b.view.Counts.Runs++
 
 	if j := b.job(p.Job); j != nil {
-		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Badge: r.Badge}
-		if r.Simulated {
-			j.Last.Why = strings.TrimSpace("Simulated tick: " + b.dueTime(r) + ". " + r.Why)
-		}
 		j.record(tickOf(r), r.Outcome)
 		j.noteUnrecorded(r)
-		j.Missed = j.Last
-		if r.Done() || r.Outcome == string(singleton.Continued) {
-			j.Missed = nil
-		}
+		j.setLast(r)
 		b.dropIfRemoved(j)
+	}
+}
+
+// setLast records a job's last run, unless that run is simulated.
+func (j *JobView) setLast(r *Run) {
+	if r.Simulated {
+		return
+	}
+
+	j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Badge: r.Badge}
+	j.Missed = j.Last
+	if r.Done() || r.Outcome == string(singleton.Continued) {
+		j.Missed = nil
 	}
 }
 
@@ -266,6 +327,12 @@ func (b *Board) beginSpan(p *process, kind string, at time.Time) {
 	if p.run != nil {
 		b.touch(p.run)
 		p.run.Spans = append(p.run.Spans, Span{Kind: kind, From: ms(at)})
+	}
+}
+
+func (b *Board) endSpans(r *Run, at time.Time) {
+	for _, kind := range []string{"frozen", "cut", "debugged"} {
+		b.endSpan(r, kind, at)
 	}
 }
 

@@ -13,6 +13,14 @@ func (b *Board) AddPastRun(r events.RunEnded) {
 	b.changeJob(r.Job, func(j *JobView) { j.record(webui.TickOf(r), r.Outcome) })
 }
 
+// AddPastCrash is like [Board.AddPastRun] for a run that recorded no end.
+func (b *Board) AddPastCrash(r events.RunStarted) {
+	b.AddPastRun(events.RunEnded{
+		Header: r.Header, RunsTick: r.RunsTick, Forced: r.Forced, Outcome: "died",
+		Error: "The run recorded no result. It crashed, timed out, or was in progress when solotick up stopped.",
+	})
+}
+
 // record stores the outcome of a tick's run.
 func (j *JobView) record(t Tick, outcome string) {
 	if t.Badge.Kind == "failed" {
@@ -30,22 +38,37 @@ func (j *JobView) record(t Tick, outcome string) {
 func tickOf(r *Run) Tick {
 	t := Tick{Time: r.Tick, Simulated: r.Simulated, Badge: badgeOf(r.Outcome), Why: r.Why, Run: r.Name, Forced: r.forced}
 	if r.Result != nil {
-		t.Time = cmp.Or(ms(r.Result.RunsTick), r.Tick)
+		t.Time = cmp.Or(ms(r.Result.RunsTick), ms(r.Result.Tick), r.Tick)
 		t.Forced = r.Result.Forced
 	}
 	return t
+}
+
+// nextTick returns the tick that a run has moved on to since it logged a result, or 0. A run can finish an
+// earlier tick before its own, and run a queued tick after it.
+func (r *Run) nextTick() int64 {
+	newest := max(r.Tick, r.lockTick)
+	if r.Result == nil || r.Result.Tick.IsZero() || tickOf(r).Time >= newest || !r.Done() {
+		return 0
+	}
+	return newest
 }
 
 // withTicks returns a copy of a job for a viewer, with its recent ticks. The mutex must be held.
 func (b *Board) withTicks(j *JobView) JobView {
 	var running, simulating []Tick
 	for _, p := range b.processes {
-		switch r := p.run; {
-		case p.Job != j.Name, r == nil, r.Tick == 0, r.Acquired == 0:
-		case r.Simulated:
-			simulating = append(simulating, tickOf(r))
-		default:
-			running = append(running, tickOf(r))
+		r := p.run
+		if p.Job != j.Name || r == nil || r.Tick == 0 || r.Acquired == 0 {
+			continue
+		}
+
+		t := tickOf(r)
+		t.Time = cmp.Or(r.nextTick(), t.Time)
+		if r.Simulated {
+			simulating = append(simulating, t)
+		} else {
+			running = append(running, t)
 		}
 	}
 

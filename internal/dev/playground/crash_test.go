@@ -1,0 +1,210 @@
+package playground
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/playground/page"
+	"github.com/solotick/solotick/internal/repo/slow"
+)
+
+// awaitView waits until the board satisfies a condition.
+func awaitView(ctx context.Context, t *testing.T, p *Playground, holds func(board.View) bool) board.View {
+	t.Helper()
+	for {
+		view := p.Board.Since(0)
+		if holds(view) {
+			return view
+		}
+		if err := p.Board.Wait(ctx, view.Revision); err != nil {
+			t.Fatalf("%v: %+v\n%+v", err, view.Jobs, view.Lines)
+		}
+	}
+}
+
+// holdWrite delays the next write to a job's table.
+func holdWrite(t *testing.T, p *Playground) *endpoint.Hold {
+	t.Helper()
+	write := p.Endpoint.Hold(func(c endpoint.Call) bool { return len(c.Writes) > 0 && c.Caller != endpoint.Runner })
+	t.Cleanup(write.Release)
+	return write
+}
+
+// runToFirstWrite delivers a tick, and returns its run once the history has its start. Its first write stays in
+// flight until the process exits.
+func runToFirstWrite(ctx context.Context, t *testing.T, p *Playground, job string) board.Run {
+	t.Helper()
+	write := holdWrite(t, p)
+	if _, err := p.Deliver(job, time.Now(), 1); err != nil {
+		t.Fatal(err)
+	}
+	if !occursWithin(ctx, write.Arrived, time.Minute) {
+		t.Fatal("the run sent no write")
+	}
+
+	publishes := cmp.Or(p.job(job).Env["SOLOTICK_EVENT_BUS"], bus) == bus
+	run := awaitView(ctx, t, p, func(v board.View) bool { return len(v.Runs) > 0 && (v.Counts.Events > 0 || !publishes) }).Runs[0]
+	p.held.add(fault{run.Environment, frozen}, write)
+	return run
+}
+
+func kill(ctx context.Context, t *testing.T, p *Playground, run board.Run) {
+	t.Helper()
+	if err := p.Lambda.Kill(run.Environment); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID == run.ID && r.Ended != 0 }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestRestartKeepsCrash(t *testing.T) {
+	for name, test := range map[string]struct {
+		killed      bool
+		bus, health string
+	}{
+		"killed":                      {true, bus, "failing"},
+		"killed without an event":     {true, "another", "failing"},
+		"interrupted by the shutdown": {false, bus, "healthy"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := stockOptions(t)
+			o.State = t.TempDir()
+			o.Functions[0].Env["SOLOTICK_EVENT_BUS"] = test.bus
+			first, ctx, err := Open(t.Context(), o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			closeFirst := sync.OnceValue(func() error { return first.Close(context.Background()) })
+			defer closeFirst()
+
+			run := runToFirstWrite(ctx, t, first, spec.Name)
+			if err := first.Lambda.Freeze(run.Environment); err != nil { // the shutdown releases the delayed write
+				t.Fatal(err)
+			}
+			if test.killed {
+				kill(ctx, t, first, run)
+			}
+			if err := closeFirst(); err != nil {
+				t.Fatal(err)
+			}
+
+			second, ctx := mustOpen(t, o)
+			second.showLock(ctx, spec.Name)
+			j := second.Board.Since(0).Jobs[0]
+			if j.Health.Text != test.health {
+				t.Errorf("health = %+v, want %s", j.Health, test.health)
+			}
+			if j.Holder != nil {
+				t.Errorf("the lock is still held by %+v", j.Holder)
+			}
+			if len(j.Ticks) != 1 || j.Ticks[0].Time != run.Tick || j.Ticks[0].Badge.Text != "died" {
+				t.Errorf("ticks = %+v, want the tick that died", j.Ticks)
+			}
+		})
+	}
+}
+
+func TestRestartDuringDatesKeepsCrash(t *testing.T) {
+	o := withShortLease(stockOptions(t))
+	o.State = t.TempDir()
+	first, ctx, err := Open(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	closeFirst := sync.OnceValue(func() error { return first.Close(context.Background()) })
+	defer closeFirst()
+
+	kill(ctx, t, first, runToFirstWrite(ctx, t, first, spec.Name))
+	if _, err := first.dates.holdSchedule(ctx, spec); err != nil { // never released, as if solotick up were killed
+		t.Fatal(err)
+	}
+	if err := closeFirst(); err != nil {
+		t.Fatal(err)
+	}
+
+	second, ctx := mustOpen(t, o)
+	second.showLock(ctx, spec.Name)
+	if h := second.Board.Since(0).Jobs[0].Health; h.Text != "failing" {
+		t.Errorf("health = %+v, want failing", h)
+	}
+}
+
+func TestDatesKeepCrashOfLongJobVisible(t *testing.T) {
+	t.Parallel()
+	p, ctx := mustOpen(t, withShortLease(counter(t, time.Hour, 0)))
+	crashed := runToFirstWrite(ctx, t, p, "counter")
+	kill(ctx, t, p, crashed)
+
+	write := holdWrite(t, p)
+	var simulating sync.WaitGroup
+	defer simulating.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	simulating.Go(func() { // without the turn that real runs get first
+		tick := time.Date(2090, 1, 1, 2, 0, 0, 0, time.UTC)
+		_, _ = p.simulateOnce(ctx, ctx, "counter", tick.AddDate(-1, 0, 0), tick, Progress{}) // canceled at the end
+	})
+	if !occursWithin(ctx, write.Arrived, time.Minute) {
+		t.Fatalf("the simulated run sent no write: %+v", p.Board.Since(0).Lines)
+	}
+
+	p.showLock(ctx, "counter")
+	j := p.Board.Since(0).Jobs[0]
+	if j.Health.Text != "retrying" {
+		t.Errorf("health = %+v, want retrying", j.Health)
+	}
+	if len(j.Ticks) != 1 || j.Ticks[0].Time != crashed.Tick {
+		t.Errorf("ticks = %+v, want only the real tick", j.Ticks)
+	}
+	if j.Last.Run != crashed.ID {
+		t.Errorf("last run = %+v, want the killed run", j.Last)
+	}
+}
+
+func TestDatesDoNotSkipRealRetry(t *testing.T) {
+	t.Parallel()
+	o := withShortLease(stockOptions(t))
+	o.RetryDelays = []time.Duration{time.Hour}
+	p, ctx := mustOpen(t, o)
+	crashed := runToFirstWrite(ctx, t, p, spec.Name)
+	kill(ctx, t, p, crashed)
+
+	if err := p.do(ctx, page.Action{Do: "dates", Job: spec.Name, From: "2090-01-01", To: "2090-01-07"}); err != nil {
+		t.Fatal(err)
+	}
+	awaitView(ctx, t, p, func(v board.View) bool {
+		return slices.ContainsFunc(v.Runs, func(r board.Run) bool { return r.Simulated })
+	})
+	if err := p.Lambda.SkipRetryDelay(crashed.Request); err != nil {
+		t.Fatal(err)
+	}
+
+	retry, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Attempt == 2 && r.Ended != 0 })
+	if err != nil || retry.Outcome != "completed" {
+		t.Errorf("the retry ended as %q, %v", retry.Outcome, err)
+	}
+	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > retry.ID && r.Simulated && r.Done() }); err != nil {
+		t.Errorf("the range did not continue: %v", err)
+	}
+}
+
+func TestDatesLetUnfinishedRealTickGoFirst(t *testing.T) {
+	slow.SkipIfShort(t)
+	t.Parallel()
+	p, ctx := mustOpen(t, counter(t, time.Hour, 2))
+	if _, err := p.Deliver("counter", time.Now(), 1); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := p.SimulateDates(ctx, "counter", Dates{"2090-01-01", "2090-01-01"}, Progress{}); err != nil {
+		t.Fatal(err)
+	}
+	wantCounts(ctx, t, p, 2)
+}

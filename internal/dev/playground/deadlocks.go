@@ -1,0 +1,122 @@
+package playground
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/base/lockitem"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/internal/runner/wire"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// releaseDeadLocks releases locks that are still held by dead processes of the previous
+// `solotick up`, so that new runs need not wait for the leases to expire. Other holders may be
+// alive and keep their locks.
+func (p *Playground) releaseDeadLocks(ctx context.Context) error {
+	if p.saved == nil || !p.saved.Loaded {
+		return nil
+	}
+	const why = "its holder exited when the previous solotick up stopped"
+	until := time.Now().Add(time.Second) // recently killed processes need time to exit
+	for _, j := range p.jobs().current {
+		lock, err := p.controls.Look(ctx, j.Spec.Name)
+		if err != nil {
+			return err
+		}
+		locks := []control.State{lock}
+		for _, partition := range lock.Partitions {
+			locks = append(locks, partition.State)
+		}
+		for _, lock := range locks {
+			// A lock labeled datesHolder was held by the previous `solotick up` process itself. That
+			// process must have exited, because this process was able to lock the state directory.
+			mayBeAlive := func() bool { return lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) }
+			if !lock.Held() || mayBeAlive() {
+				continue
+			}
+			if lock.Holder == datesHolder { // it is no run, so it must not replace the last run
+				err = p.freeKeepingLastRun(ctx, lock, why)
+			} else {
+				err = p.controls.Release(ctx, lock, "solotick up", why)
+			}
+			if err != nil {
+				return err
+			}
+			p.Board.AddLine(j.Spec.Name, "", "the lock is free: "+why)
+		}
+	}
+	return nil
+}
+
+// freeCrashedLocks frees the locks of runs that crashed before the shutdown. The next session could not
+// distinguish those runs from the runs that the shutdown interrupts, which do not make a job unhealthy.
+func (p *Playground) freeCrashedLocks(ctx context.Context) (err error) {
+	select {
+	case <-p.ready:
+	default:
+		return nil // no run has started
+	}
+	if p.saved == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, endpoint.RequestTimeout)
+	defer cancel()
+	for _, j := range p.jobs().current {
+		lock, lockErr := p.LockState(ctx, j.Spec.Name)
+		if lockErr == nil && p.Board.HolderDied(lock) {
+			lockErr = p.freeKeepingLastRun(ctx, lock, "its holder has crashed")
+		}
+		if !errors.Is(lockErr, control.ErrChanged) { // a retry has taken over
+			err = errors.Join(err, lockErr)
+		}
+	}
+	return err
+}
+
+// freeKeepingLastRun frees a dead holder's lock. A plain release would record the last run as released, and
+// a job whose run has crashed would look healthy.
+func (p *Playground) freeKeepingLastRun(ctx context.Context, lock control.State, why string) error {
+	before, err := readLockItem(ctx, p.lockTable, lock.Job)
+	if err != nil {
+		return err
+	}
+	if err := p.controls.Release(ctx, lock, "solotick up", why); err != nil {
+		return err
+	}
+
+	if last := cmp.Or(before[lockitem.AttrRun], before[lockitem.AttrPrev]); last != nil {
+		return setPreviousRun(ctx, p.lockTable, lock.Job, last)
+	}
+	return nil
+}
+
+func readLockItem(ctx context.Context, locks *lockkit.LockTable, name string) (lockkit.Item, error) {
+	key, err := locks.Key(name)
+	if err != nil {
+		return nil, err
+	}
+	return wire.Read(ctx, locks, key)
+}
+
+// setPreviousRun stores a run's record as the previous run of a lock.
+func setPreviousRun(ctx context.Context, locks *lockkit.LockTable, name string, run types.AttributeValue) error {
+	key, err := locks.Key(name)
+	if err != nil {
+		return err
+	}
+
+	_, err = locks.Client().UpdateItem(ctx, &dynamodb.UpdateItemInput{
+		TableName: aws.String(locks.Table()), Key: key, UpdateExpression: aws.String("SET #prev = :run"),
+		ExpressionAttributeNames: map[string]string{"#prev": lockitem.AttrPrev}, ExpressionAttributeValues: lockkit.Item{":run": run},
+	})
+	return err
+}
