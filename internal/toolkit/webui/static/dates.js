@@ -1,6 +1,9 @@
-// The drop-down form for simulating a date range.
-import { element } from "./dom.js";
+// The drop-down form for simulating a date range, and the range's progress.
+import { element, write } from "./dom.js";
 import { act } from "./actions.js";
+import { dateTime } from "./format.js";
+
+/** @import { JobState } from "./view.js" */
 
 /** @param {number} years from now */
 function day(years) {
@@ -28,4 +31,28 @@ export function dates(job) {
   });
   return element("details", { className: "dates" },
     element("summary", { title: "Runs each tick in a date range, in order." }, "Dates"), form);
+}
+
+/** showRange says how far a job's latest date range has come.
+ * @param {HTMLElement} into
+ * @param {JobState} state */
+export function showRange(into, { simulation, timeZone }) {
+  if (!simulation) {
+    write(into, "");
+    return;
+  }
+
+  const { completed, total, stopped } = simulation;
+  const tick = dateTime(simulation.tick, timeZone);
+  const ticks = total === 1 ? "tick" : "ticks";
+  if (stopped) {
+    into.dataset.state = "stopped";
+    write(into, `! The simulation ended early, after ${completed} of ${total} ${ticks}. Tick ${tick}: ${stopped}.`);
+  } else if (completed < total) {
+    into.dataset.state = "running";
+    write(into, `● Simulating ${completed + 1} of ${total}: tick ${tick}`);
+  } else {
+    into.dataset.state = "done";
+    write(into, `✓ Simulated ${total} of ${total} ${ticks}, up to ${tick}`);
+  }
 }

@@ -4,7 +4,7 @@ import { element, write } from "./dom.js";
 import { clock, moment, span, duration } from "./format.js";
 import { act, button } from "./actions.js";
 import { Progress } from "./long.js";
-import { dates } from "./dates.js";
+import { dates, showRange } from "./dates.js";
 import { Row } from "./row.js";
 import { Ticks, tickName } from "./ticks.js";
 import { Timeline } from "./timeline.js";
@@ -14,6 +14,8 @@ import { Timeline } from "./timeline.js";
 const maxRuns = 20; // runs listed in the run panel
 const briefRun = 1500; // ms; a shorter run does not show the timeline, which would only flash
 const linger = 20_000; // ms that the timeline stays after a run
+const unfencedNote = "No fenced data write so far. A freeze can show only a rejected checkpoint or result, if the run sends one within seconds. "
+  + "Unfenced writes, such as emails, still succeed.";
 
 export class Job extends Row {
   /** @param {string} name */
@@ -50,6 +52,8 @@ export class Job extends Row {
     this.simulated.list.ariaLabel = "Simulated ticks, newest first";
     this.omittedSimulated = part("omitted");
     this.simulation = element("div", { className: "simulated" }, element("h3", {}, "Simulated ticks"), this.simulated.list, this.omittedSimulated);
+    this.range = part("range");
+    this.unfenced = element("p", { className: "unfenced" }, unfencedNote);
     this.lock = element("div", { className: "lock" },
       this.headline,
       element("div", { className: "lease", ariaHidden: "true" }, this.left),
@@ -59,10 +63,11 @@ export class Job extends Row {
         ["expires in", this.ends, "Time left on the lease. If the holder does not renew it, another run can take over."],
         ["last done", this.done, "The latest completed tick. Runs skip this tick and older ticks."],
       ].map(([term, value, title]) => element("div", { title }, element("dt", {}, term), value))),
-      element("div", { className: "buttons" }, this.deliverTwice));
+      element("div", { className: "buttons" }, this.deliverTwice),
+      this.unfenced);
     this.why.before(this.runNow);
     this.root.id = name;
-    this.root.append(
+    this.root.append(this.range,
       element("div", { className: "details" },
         element("div", { className: "panel" }, this.due, this.progress.root, this.cursor,
           element("div", { className: "buttons" }, this.pause, this.nextTick, dates(name)),
@@ -120,7 +125,7 @@ export class Job extends Row {
     const { holder, last } = state;
     const lastRun = last && this.runs.get(last.run);
     const took = lastRun?.invoked ? `, took ${duration(lastRun.ended - lastRun.invoked)}` : "";
-    this.drawTimes(now, runs.find(({ ended }) => !ended)?.began ?? 0, lastRun?.played ? " (simulated)" : took);
+    this.drawTimes(now, runs.find(({ ended, played }) => !ended && !played)?.began ?? 0, took);
     write(this.since, holder ? span(now - holder.since) : "–");
     const debugged = this.environments.some(({ held }) => held);
     let left = 0; // ms until the lease expires
@@ -151,7 +156,10 @@ export class Job extends Row {
     // The description keeps the line, so that the buttons below it do not move.
     write(this.why, health.why || state.last?.why || state.about || state.schedule);
     this.why.classList.toggle("routine", !health.why);
-    write(this.cursor, state.cursor ? `The next run resumes from ${state.cursor}` : "");
+    write(this.cursor, cursorText(state));
+    this.cursor.title = this.cursor.textContent ?? "";
+    showRange(this.range, state);
+    this.unfenced.hidden = Boolean(state.fences);
     this.due.classList.toggle("inactive", Boolean(state.trouble));
     write(this.due, whenDue(state));
   }
@@ -185,6 +193,12 @@ export class Job extends Row {
     else if (process.frozen) state = "Frozen process";
     return `${state} ${process.number} holds the lock`;
   }
+}
+
+/** @param {JobState} state */
+function cursorText({ cursor, loop }) {
+  if (loop) return loop[0].toUpperCase() + loop.slice(1);
+  return cursor ? `The next run resumes from ${cursor}` : "";
 }
 
 /** expiryText describes the time left on a holder's lease.

@@ -19,9 +19,10 @@ export class Progress {
 
   /** render updates the partitions in place, so that an open tooltip stays open.
    * @param {JobState} state */
-  render({ chain, problem = "" }) {
+  render({ chain: real, simulatedChain, problem = "" }) {
+    const chain = real ?? simulatedChain;
     this.root.hidden = !chain;
-    this.root.classList.toggle("problem", Boolean(problem));
+    this.root.classList.toggle("problem", Boolean(real && problem));
     write(this.summary, chain?.summary ? `Partitions: ${chain.summary}` : "");
     const partitions = chain?.partitions ?? [];
     if (this.cells.children.length !== partitions.length) this.cells.replaceChildren(...partitions.map(() => element("li")));
@@ -36,9 +37,10 @@ export class Progress {
 
   /** @param {JobState} state
    * @param {number} now */
-  draw({ chain, timeZone }, now) {
+  draw({ chain: real, simulatedChain, timeZone }, now) {
+    const chain = real ?? simulatedChain;
     if (!chain) return;
-    write(this.title, `Tick ${dateTime(chain.tick, timeZone)}: ${chain.status}`);
+    write(this.title, `${real ? "Tick" : "Simulated tick"} ${dateTime(chain.tick, timeZone)}: ${chain.status}`);
     write(this.facts, [
       `${chain.invocations} ${chain.invocations === 1 ? "invocation" : "invocations"}`,
       chain.checkpointed && `checkpoint ${when(chain.checkpointed, now)}`,

@@ -11,6 +11,7 @@ import { lookOf, tickName } from "./ticks.js";
 
 const pollDelay = 400; // ms between polls of a run in progress
 const pollsAfterEnd = 3; // a process may log after the end of its run
+const loadingText = "Loading …";
 
 export class RunPanel extends Panel {
   /** @param {HTMLElement} root
@@ -38,7 +39,8 @@ export class RunPanel extends Panel {
     this.again = button(element("button", { data: { do: "again" } }, "Run again"), () => this.repeat());
     this.meaning = element("span", { className: "meaning", id: "run-again" });
     this.again.setAttribute("aria-describedby", this.meaning.id);
-    this.buttons = element("p", { className: "buttons" }, this.again, this.meaning);
+    this.repeated = element("a", { className: "meaning", hidden: true }, "Requested. Show the newest run.");
+    this.buttons = element("p", { className: "buttons" }, this.again, this.meaning, this.repeated);
     this.message = element("p", { className: "message" });
     this.stack = element("pre", { tabIndex: 0, ariaLabel: "Stack" });
     this.error = element("section", { className: "error", ariaLabel: "Error" }, this.message, this.stack);
@@ -63,6 +65,7 @@ export class RunPanel extends Panel {
     this.name = job;
     this.wanted = part;
     this.update();
+    if (this.run && this.run.id !== this.shown) this.empty(loadingText); // never show another selection meanwhile
     if (opens && !this.root.hidden) this.title.focus({ preventScroll: true });
     if (!open && this.from instanceof HTMLElement) {
       this.from.focus({ preventScroll: true });
@@ -84,8 +87,14 @@ export class RunPanel extends Panel {
     this.run = this.wanted ? runs.find(({ name }) => name === this.wanted) : runs[0];
     this.others.hidden = !job;
     this.list(runs, this.run);
-    if (!this.run) this.summarize(job?.state);
-    else if (this.run.id !== this.shown && !this.loading) this.load(this.run.id);
+    if (!this.run) {
+      this.summarize(job?.state);
+      return;
+    }
+
+    if (!this.shown) this.empty(loadingText);
+    if (this.run.id === this.shown) write(this.meaning, repeatText(this.run, job?.state?.done ?? 0)); // a repetition may complete the tick
+    else if (!this.loading) this.load(this.run.id);
   }
 
   /** summarize shows what is known if the selected run is not in memory. It never shows another run instead.
@@ -97,7 +106,7 @@ export class RunPanel extends Panel {
     const content = JSON.stringify([this.name, wanted, tick, state?.log, this.jobs.size]);
     if (content === this.summarized) return; // keeps the user's selection of text
 
-    if (!state) this.empty(this.jobs.size ? "No job has this name." : "");
+    if (!state) this.empty(this.jobs.size ? "No job has this name." : loadingText);
     else if (!wanted) this.empty("No runs yet.");
     else if (tick) this.showTick(tick, state);
     else if (/^(tick|simulated)-/.test(wanted)) this.empty("This tick is no longer listed.");
@@ -139,7 +148,7 @@ export class RunPanel extends Panel {
     this.read = 0;
     this.left = pollsAfterEnd;
     this.lines.replaceChildren();
-    for (const part of [this.buttons, this.error, this.eventSection, this.where]) part.hidden = true;
+    for (const part of [this.buttons, this.repeated, this.error, this.eventSection, this.where]) part.hidden = true;
     for (const part of [this.end, this.facts, this.meaning, this.event]) write(part, "");
     write(this.nothing, why);
   }
@@ -183,7 +192,8 @@ export class RunPanel extends Panel {
     }
     this.loading = false;
     if (!this.run) return; // the panel was closed during the request
-    if (details?.run.job === this.name) {
+    const deselected = Boolean(this.wanted) && id !== this.run.id;
+    if (details?.run.job === this.name && !deselected) {
       if (id !== this.shown) this.empty();
       this.shown = id;
       this.show(details);
@@ -250,9 +260,19 @@ export class RunPanel extends Panel {
     if (atEnd && lines.length) list.scrollTop = list.scrollHeight;
   }
 
-  /** repeat runs the displayed run again, even if a newer run is still loading. */
+  /** repeat runs the displayed run again, even if a newer run is still loading. The panel then stays on the displayed
+   * run, so that another click repeats the same tick. */
   async repeat() {
-    if (await act(this.again, { do: "again", run: this.shown })) location.hash = link(this.name); // follow the new run
+    const { name, shown } = this;
+    const run = this.jobs.get(name)?.runs.get(shown);
+    if (run) {
+      location.hash = link(name, run.name);
+      this.route(); // the hashchange event comes later
+    }
+
+    const requested = await act(this.again, { do: "again", run: shown });
+    this.repeated.setAttribute("href", link(name));
+    this.repeated.hidden = !requested || this.shown !== shown;
   }
 }
 
