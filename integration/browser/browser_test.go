@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,49 +32,95 @@ import (
 // stepTimeout is the timeout per step. It is generous so that tests pass under load.
 const stepTimeout = 40 * time.Second
 
-// startSamples starts the sample jobs, like `make up`, and returns the web UI's URL.
-func startSamples(t *testing.T, speed float64) string {
+// shopAddress is the address of the shop in the repository's files.
+const shopAddress = "127.0.0.1:7071"
+
+// freeAddress returns an address for the shop, so that the tests also pass while `make up` is running.
+func freeAddress(t *testing.T) string {
 	t.Helper()
-	t.Chdir("../..") // the sample jobs are in the root module
-	repository, err := project.Load(t.Context(), project.Options{
-		Packages: []string{"./functions/cache-refresh", "./functions/nightly-report", "./functions/order-sweeper"},
-		Schemas:  []string{"./functions/orders/tables.json"}, EnvFiles: []string{"./functions/shop/local.env"}, Lease: 5 * time.Second,
-	})
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = repository.Close() })
-	shop := filepath.Join(t.TempDir(), "shop") // built first, because the jobs wait only briefly for it
-	if output, err := exec.CommandContext(t.Context(), "go", "build", "-o", shop, "./functions/shop").CombinedOutput(); err != nil {
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+// build compiles a command of the root module, and returns its path.
+func build(t *testing.T, pkg string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), filepath.Base(pkg))
+	if output, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, pkg).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
-	out, in := io.Pipe()
-	o := playground.Options{
-		Project: *repository, Listen: "127.0.0.1:0", Speed: speed, Out: in,
-		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: []string{shop},
+	return path
+}
+
+// loadSamples returns the options of `make up` for the given jobs. The working directory must be the repository.
+func loadSamples(t *testing.T, jobs project.Options, speed float64) playground.Options {
+	t.Helper()
+	address := freeAddress(t)
+	variables, err := os.ReadFile("functions/shop/local.env")
+	if err != nil {
+		t.Fatal(err)
 	}
-	ctx, stop := context.WithCancel(t.Context())
+	files := repository{T: t, dir: t.TempDir()}
+	files.save("local.env", strings.ReplaceAll(string(variables), shopAddress, address))
+
+	jobs.Schemas = []string{"./functions/orders/tables.json"}
+	jobs.EnvFiles = []string{filepath.Join(files.dir, "local.env")}
+	jobs.Lease = 5 * time.Second
+	samples, err := project.Load(t.Context(), jobs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = samples.Close() })
+
+	shop := build(t, "./functions/shop") // built first, because the jobs wait only briefly for it
+	return playground.Options{
+		Project: *samples, Listen: "127.0.0.1:0", Speed: speed,
+		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: []string{shop + " --listen " + address},
+	}
+}
+
+// startSamples starts three sample jobs, like `make up`, and returns the web UI's URL.
+func startSamples(t *testing.T, speed float64) string {
+	t.Helper()
+	t.Chdir("../..") // the sample jobs are in the root module
+	jobs := project.Options{Packages: []string{"./functions/cache-refresh", "./functions/nightly-report", "./functions/order-sweeper"}}
+	url, _ := runPlayground(t, loadSamples(t, jobs, speed))
+	return url
+}
+
+// runPlayground returns the web UI's URL, and a function that stops the playground like Ctrl-C.
+func runPlayground(t *testing.T, o playground.Options) (url string, stop func()) {
+	t.Helper()
+	out, in := io.Pipe()
+	o.Out = in
+	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
 		err := playground.Run(ctx, o)
 		in.CloseWithError(errors.Join(err, io.EOF))
 		ended <- err
 	}()
-	t.Cleanup(func() {
-		stop()
+	stop = sync.OnceFunc(func() {
+		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
 	})
+	t.Cleanup(stop)
+
 	output := make([]byte, 200)
 	n, err := out.Read(output)
 	if err != nil {
 		t.Fatal(err)
 	}
 	go io.Copy(io.Discard, out) // exits when Run returns
-	_, url, _ := strings.Cut(string(output[:n]), "http://")
+	_, url, _ = strings.Cut(string(output[:n]), "http://")
 	url, _, _ = strings.Cut(url, "\n")
-	return "http://" + url
+	return "http://" + url, stop
 }
 
 // tab is a browser tab that records console errors and external requests.

@@ -29,6 +29,16 @@ func freshClone(t *testing.T) repository {
 	return r
 }
 
+// replace changes every occurrence of a text in a file.
+func (r repository) replace(name, old, replacement string) {
+	r.Helper()
+	text, err := os.ReadFile(filepath.Join(r.dir, name))
+	if err != nil {
+		r.Fatal(err)
+	}
+	r.save(name, strings.ReplaceAll(string(text), old, replacement))
+}
+
 func TestMakeUpShowsNoErrorInFreshClone(t *testing.T) {
 	leaveUTC(t)
 	r := freshClone(t)
@@ -37,6 +47,9 @@ func TestMakeUpShowsNoErrorInFreshClone(t *testing.T) {
 	r.save(".cache/bin/node", "#!/bin/sh\nexit 1\n")
 	r.run("chmod", "-R", "+x", ".cache/bin")
 	t.Setenv("PATH", filepath.Join(r.dir, ".cache/bin")+":"+os.Getenv("PATH"))
+	address := freeAddress(t)
+	r.replace("functions/shop/local.env", shopAddress, address)
+	r.replace("solotick.flags", "go run ./functions/shop", "go run ./functions/shop --listen "+address)
 	url, _ := r.serve("make", "up", "ARGS=--listen 127.0.0.1:0")
 	p := open(t)
 	p.do(chromedp.Navigate(url))

@@ -76,7 +76,7 @@ func (p *tab) simulateYears(years int) int {
 func TestSimulateYearFromUI(t *testing.T) {
 	p := openMonthly(t)
 	year := p.simulateYears(1)
-	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("Simulated tick: %d-12-01 02:00 CET")`, year))
+	p.until(fmt.Sprintf(`%s === "✓ Simulated 12 of 12 ticks, up to %d-12-01 02:00 CET"`, text(".job .range"), year))
 	p.until(`document.querySelector(".job .lanes").textContent.includes("1 (dates)")`)
 	p.screenshot("simulated.png")
 	p.checkNoErrors()
@@ -99,10 +99,11 @@ func TestSimulatedTicksDoNotHideKilledRun(t *testing.T) {
 	p.inBothWidths("simulated-killed")
 
 	p.simulateYears(1) // takes over the dead holder's lock
-	p.until(text(".job .last") + `.endsWith("(simulated)") && ` + text(".job .headline") + ` === "The lock is free"`)
+	p.until(text(".job .last") + `.startsWith("✕ killed") && ` + text(".job .headline") + ` === "The lock is free"`)
 	if got := evaluate[string](p, text(".job .health")); got != "✕ failing" {
 		t.Errorf("got the health %q after a simulation, want failing", got)
 	}
+	p.checkAccessibility("simulated ticks")
 	p.checkNoErrors()
 }
 

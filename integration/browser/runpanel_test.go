@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
@@ -113,6 +114,13 @@ func TestRunPanel(t *testing.T) {
 	}
 	next := b.run("daily", 2)
 	next(lambda.EventStarting, lambda.Event{})
+	p.until(`document.querySelectorAll("#run .others a").length === 3`)
+	p.click("#run [data-do=again]")
+	if a := b.nextAction(t); a.Run != 1 {
+		t.Errorf("the second click repeats run %d", a.Run)
+	}
+
+	p.click("#run .buttons a")
 	p.until(`document.querySelector("#run .facts").textContent.includes("run 00000002")`) // the panel follows the newest run
 	next(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: x Error: Runtime exited with error: exit status 3"}})
 	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ not started")`)
@@ -123,6 +131,23 @@ func TestRunPanel(t *testing.T) {
 	p.until(`document.querySelector("#run .message")?.textContent.startsWith("KeyError")`)
 	p.do(chromedp.Focus("#run .output", chromedp.ByQuery), chromedp.KeyEvent(kb.Escape))
 	p.until(`document.getElementById("run").hidden`)
+	p.checkNoErrors()
+}
+
+func TestRunPanelSaysThatRunIsLoading(t *testing.T) {
+	f, p := newFleet(t, []string{"a"}), open(t)
+	f.start("a", 1)("no price")
+	f.start("a", 2)("")
+	p.do(chromedp.Navigate(f.url))
+	evaluate[string](p, `window.fetch = ((fetch) => (url) => new Promise((resolve) => { window.respond = () => resolve(fetch(url)); }))(fetch), ""`)
+
+	for _, link := range []string{"#a .strip :last-child", "#run .others li:last-child a"} {
+		evaluate[string](p, `window.respond?.(), window.respond = null, ""`)
+		p.press(link)
+		p.until(text("#run .nothing") + ` === "Loading …" && !` + text("#run .end"))
+		p.until(`(window.respond?.(), ` + text("#run .end") + `)`)
+	}
+	p.until(text("#run .message") + ` === "no price"`)
 	p.checkNoErrors()
 }
 
@@ -181,6 +206,8 @@ func TestUIShowsFailedRun(t *testing.T) {
 	b.SetLock(control.State{Job: "daily", Token: 1, Cursor: "order-17"})
 
 	p.until(`document.querySelector("#daily .cursor")?.textContent.includes("order-17")`)
+	b.SetLock(control.State{Job: "daily", Token: 1, Cursor: itemloop.Finished})
+	p.until(text("#daily .cursor") + `.startsWith("Its loop has finished")`)
 	p.until(`document.querySelector("#daily .why").textContent === "KeyError: no price"`)
 	p.until(`getComputedStyle(document.querySelector("#lines [data-kind=trouble] span")).color === getComputedStyle(document.querySelector("#daily .last")).color`)
 	if gap := evaluate[float64](p, `innerHeight - document.querySelector("footer").getBoundingClientRect().bottom`); gap < 0 || gap > 50 {
