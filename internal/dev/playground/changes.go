@@ -111,7 +111,7 @@ func (p *Playground) updateJob(ctx context.Context, before, now *jobs, j *deploy
 		what = "changed: the next run uses the new environment variables"
 	}
 
-	if err := p.deploy(j, apply); err != nil {
+	if err := p.deploy(ctx, j, apply); err != nil {
 		p.Board.SetUnscheduled(name, err.Error())
 		p.showChange(name, "update failed: "+err.Error())
 		return

@@ -84,7 +84,7 @@ func (r *dateRunner) setNow(tick time.Time) { r.offset.Store(int64(time.Until(ti
 // function is called. A real run that met a simulated holder would be skipped, and its tick would lose its retry.
 func (p *Playground) takeTurn(ctx context.Context, j *deployedJob) (end func(), err error) {
 	for {
-		release, err := p.Lambda.HoldEvents(j.function)
+		release, err := p.Lambda.HoldEvents(j.function) //nolint:contextcheck // a process outlives this call
 		if err != nil {
 			return nil, err
 		}

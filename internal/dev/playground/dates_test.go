@@ -146,7 +146,7 @@ func TestDatesStopsAtFailedRun(t *testing.T) {
 }
 
 func TestStoppedErrorHasOneFullStop(t *testing.T) {
-	err := &StoppedError{At: "02:00", Err: errors.New("Its process was killed.")} //nolint:staticcheck // a run's explanation is a sentence
+	err := &StoppedError{At: "02:00", Err: errors.New("Its process was killed.")} //nolint:revive // a run's explanation is a sentence
 	if strings.Contains(err.Error(), "..") {
 		t.Error(err)
 	}

@@ -119,9 +119,9 @@ func functionName(job string) string {
 
 // deploy creates or updates a job's two Lambda functions by passing each to the apply
 // callback. One function handles real ticks, and the other handles simulated dates.
-func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) error {
+func (p *Playground) deploy(ctx context.Context, j *deployedJob, apply func(lambda.Function) error) error {
 	own := p.lambdaFunction(j)
-	if err := p.relayURLs(j, own.Env); err != nil {
+	if err := p.relayURLs(ctx, j, own.Env); err != nil {
 		return err
 	}
 

@@ -228,7 +228,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 
 	p.account.Manifest = p.manifest
 	for _, j := range p.jobs().current { // no process starts before the first tick
-		if err := p.deploy(j, p.Lambda.Create); err != nil {
+		if err := p.deploy(ctx, j, p.Lambda.Create); err != nil {
 			return err
 		}
 		p.showPastRuns(ctx, j.Spec.Name)

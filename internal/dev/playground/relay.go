@@ -21,7 +21,7 @@ type relays struct {
 type relayKey struct{ job, host string }
 
 // relayURLs changes the local URLs in a function's variables to point at relays.
-func (p *Playground) relayURLs(j *deployedJob, env map[string]string) error {
+func (p *Playground) relayURLs(ctx context.Context, j *deployedJob, env map[string]string) error {
 	if !p.options.RelayURLs {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (p *Playground) relayURLs(j *deployedJob, env map[string]string) error {
 			continue
 		}
 
-		relay, err := p.relay(relayKey{j.Spec.Name, u.Host})
+		relay, err := p.relay(ctx, relayKey{j.Spec.Name, u.Host})
 		if err != nil {
 			return fmt.Errorf("relay %s of job %s: %w", name, j.Spec.Name, err)
 		}
@@ -42,7 +42,7 @@ func (p *Playground) relayURLs(j *deployedJob, env map[string]string) error {
 }
 
 // relay returns the URL of a relay, and starts it if necessary.
-func (p *Playground) relay(key relayKey) (string, error) {
+func (p *Playground) relay(ctx context.Context, key relayKey) (string, error) {
 	p.relays.mu.Lock()
 	defer p.relays.mu.Unlock()
 	if server := p.relays.servers[key]; server != nil {
@@ -50,7 +50,7 @@ func (p *Playground) relay(key relayKey) (string, error) {
 	}
 
 	origin := &url.URL{Scheme: "http", Host: key.host}
-	server, err := endpoint.Serve(context.Background(), "127.0.0.1:0", loopback.GuardAPI(p.Endpoint.Relay(endpoint.Relay{
+	server, err := endpoint.Serve(ctx, "127.0.0.1:0", loopback.GuardAPI(p.Endpoint.Relay(endpoint.Relay{
 		Origin: origin,
 		Sender: func(token int64) string { return p.Board.CallerWithToken(key.job, token) },
 		Unreachable: func(err error) {

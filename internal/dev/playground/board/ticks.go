@@ -46,9 +46,9 @@ func tickOf(r *Run) Tick {
 
 // nextTick returns the tick that a run has moved on to since it logged a result, or 0. A run can finish an
 // earlier tick before its own, and run a queued tick after it.
-func (r *Run) nextTick() int64 {
+func (r Run) nextTick() int64 {
 	newest := max(r.Tick, r.lockTick)
-	if r.Result == nil || r.Result.Tick.IsZero() || tickOf(r).Time >= newest || !r.Done() {
+	if r.Result == nil || r.Result.Tick.IsZero() || tickOf(&r).Time >= newest || !r.Done() {
 		return 0
 	}
 	return newest
