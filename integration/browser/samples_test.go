@@ -105,8 +105,12 @@ func TestSamples(t *testing.T) {
 		job    string
 		fences bool // its data
 	}{
-		{"cache-refresh", true}, {"order-sweeper", true}, {"nightly-report", true}, {"order-snapshot", true},
-		{"orders-export", false}, {"mail-digest", false},
+		{"cache-refresh", true},
+		{"order-sweeper", true},
+		{"nightly-report", true},
+		{"order-snapshot", true},
+		{"orders-export", false},
+		{"mail-digest", false},
 	} {
 		loaded := slices.ContainsFunc(o.Functions, func(f project.Function) bool { return f.Spec.Name == sample.job })
 		if !loaded && sample.job == "mail-digest" {
