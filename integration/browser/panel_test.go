@@ -17,6 +17,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	localpage "github.com/solotick/solotick/internal/dev/playground/page"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/ops/ui"
 	"github.com/solotick/solotick/internal/runner/control"
 )
@@ -65,7 +66,7 @@ func TestLocalPanelAndListSayThatTheyAreOutOfDate(t *testing.T) {
 func TestLinkToUnavailableRunShowsNoOtherRun(t *testing.T) {
 	b, p := newScriptedUI(t, "daily"), open(t)
 	day := func(n int) time.Time { return time.Date(2026, 1, n, 3, 0, 0, 0, time.UTC) }
-	b.AddPastRun(events.RunEnded{Header: events.Header{Job: "daily", Tick: day(1)}, Outcome: "failed", Error: "no price before the restart"})
+	b.AddPastRun(history.Run{Header: events.Header{Job: "daily", Tick: day(1)}, Outcome: "failed", Error: "no price before the restart"})
 	for n := 2; n <= 25; n++ { // the panel lists 20 runs
 		emit := b.run("daily", n)
 		emit(lambda.EventStarting, lambda.Event{})

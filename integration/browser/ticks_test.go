@@ -10,6 +10,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -19,7 +20,7 @@ func TestUIShowsRecentTicks(t *testing.T) {
 	b.SetJobs([]project.Function{{Spec: job.Spec{Name: "billing", Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin", FinishWithin: time.Hour}}})
 	day := func(n int) time.Time { return time.Date(2026, 1, n, 3, 0, 0, 0, time.UTC) }
 	for n := 1; n <= 12; n++ {
-		run := events.RunEnded{Header: events.Header{Job: "billing", Tick: day(n)}, Outcome: "completed", Forced: n < 9}
+		run := history.Run{Header: events.Header{Job: "billing", Tick: day(n)}, Outcome: "completed", Forced: n < 9}
 		if n == 8 {
 			run.Outcome, run.Error = "failed", "<b>no price"
 		}

@@ -147,19 +147,14 @@ func (p *Playground) showPastRuns(ctx context.Context, job string) {
 	if err != nil {
 		p.Board.AddLine(job, "trouble", "cannot read the saved history: "+err.Error())
 	}
-	for _, e := range slices.Backward(entries) {
-		switch run := e.Detail.(type) {
-		case events.RunEnded:
-			p.Board.AddPastRun(run)
-		case events.RunStarted: // its end would have replaced it
-			p.Board.AddPastCrash(run)
-		}
+	for _, run := range slices.Backward(history.Runs(entries)) {
+		p.Board.AddPastRun(run)
 	}
 
 	// A run that crashes immediately does not even publish its start.
 	lock, err := p.LockState(ctx, job)
 	if last := lock.Prev; err == nil && last != nil && last.Ended.IsZero() && last.Tick.After(lock.Tick) {
-		p.Board.AddPastCrash(events.RunStarted{Header: events.Header{Job: job, Tick: last.Tick}})
+		p.Board.AddPastRun(history.Run{Header: events.Header{Job: job, Tick: last.Tick}})
 	}
 }
 

@@ -251,7 +251,7 @@ func markDied(entries iter.Seq2[timeline.Entry, error], j catalog.Job, s status.
 }
 
 // tookOver reports whether an event records the takeover of a run's lock.
-func tookOver(d events.Detail, run events.RunEnded) bool {
+func tookOver(d events.Detail, run history.Run) bool {
 	takeover, is := d.(events.LockTakenOver)
 	return is && takeover.FormerToken == run.Token && takeover.FormerRequestID == run.RequestID
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -24,7 +25,7 @@ func boardOfOneJob() (*Board, func(lambda.EventKind, lambda.Event)) {
 func TestSkippedItemsMakeJobAndTickIncomplete(t *testing.T) {
 	b, _ := boardOfOneJob()
 	tick := time.Now().Truncate(time.Second)
-	b.AddPastRun(events.RunEnded{Header: events.Header{Job: "push", Tick: tick.Add(-time.Hour)}, Outcome: "completed"})
+	b.AddPastRun(history.Run{Header: events.Header{Job: "push", Tick: tick.Add(-time.Hour)}, Outcome: "completed"})
 	b.SetLock(control.State{Job: "push", Tick: tick, Skipped: []events.SkippedItem{{Tick: tick, Key: "order-7", Reason: "no address"}}})
 	j := b.Since(0).Jobs[0]
 	if h := j.Health; h.Kind != "warning" || h.Text != "incomplete" || !strings.Contains(h.Why, "order-7") {

@@ -3,22 +3,18 @@ package board
 import (
 	"cmp"
 
-	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/monitor/history"
 	"github.com/solotick/solotick/internal/toolkit/webui"
 )
 
-// AddPastRun adds the tick of a run that ended before the playground started. Add the oldest run
-// first.
-func (b *Board) AddPastRun(r events.RunEnded) {
-	b.changeJob(r.Job, func(j *JobView) { j.record(webui.TickOf(r), r.Outcome) })
-}
+// AddPastRun adds the tick of a run from before the playground started. Add the oldest run first.
+func (b *Board) AddPastRun(r history.Run) {
+	if !r.Ended() {
+		r.Outcome = "died"
+		r.Error = "The run recorded no result. It crashed, timed out, or was in progress when solotick up stopped."
+	}
 
-// AddPastCrash is like [Board.AddPastRun] for a run that recorded no end.
-func (b *Board) AddPastCrash(r events.RunStarted) {
-	b.AddPastRun(events.RunEnded{
-		Header: r.Header, RunsTick: r.RunsTick, Forced: r.Forced, Outcome: "died",
-		Error: "The run recorded no result. It crashed, timed out, or was in progress when solotick up stopped.",
-	})
+	b.changeJob(r.Job, func(j *JobView) { j.record(webui.TickOf(r), r.Outcome) })
 }
 
 // record stores the outcome of a tick's run.
