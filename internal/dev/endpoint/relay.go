@@ -22,17 +22,41 @@ type Relay struct {
 	Unreachable func(error)
 }
 
+// rewrite changes only a request's destination, because a signature can cover the Host header, and the query
+// parameters and headers that the proxy has removed.
+func (to Relay) rewrite(r *httputil.ProxyRequest) {
+	r.Out.URL.Scheme = to.Origin.Scheme
+	r.Out.URL.Host = to.Origin.Host
+	r.Out.URL.RawQuery = r.In.URL.RawQuery
+
+	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+		if values, has := r.In.Header[name]; has {
+			r.Out.Header[name] = values
+		}
+	}
+}
+
+// dropConnection ends a request without a response, because a status would look like the service's response.
+func dropConnection(w http.ResponseWriter) {
+	conn, _, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		w.WriteHeader(http.StatusBadGateway) // the server would otherwise send 200
+		return
+	}
+	_ = conn.Close() // the client gets an error in any case
+}
+
 // Relay returns a handler that forwards requests to a service. It treats a write that has a fencing token like
 // a DynamoDB request: a [Hold] can delay it, and the observer receives it.
 func (e *Endpoint) Relay(to Relay) http.Handler {
 	proxy := &httputil.ReverseProxy{
-		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(to.Origin) },
+		Rewrite:   to.rewrite,
 		Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true},
-		ErrorHandler: func(_ http.ResponseWriter, r *http.Request, err error) {
+		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
 			if r.Context().Err() == nil {
 				to.Unreachable(err)
 			}
-			panic(http.ErrAbortHandler) // a status would look like the service's response
+			dropConnection(w)
 		},
 	}
 

@@ -57,7 +57,7 @@ func TestRelayReportsOnlyFencedWrites(t *testing.T) {
 
 	for _, method := range []string{http.MethodGet, http.MethodPut} {
 		got, err := sendFenced(t, method, relay+"/a?b=c", 7)
-		if want := service.URL + "/a?b=c body"; err != nil || got != want {
+		if want := relay + "/a?b=c body"; err != nil || got != want {
 			t.Errorf("%s: the service got %q, %v; want %q", method, got, err, want)
 		}
 	}
@@ -86,5 +86,31 @@ func TestRelayInventsNoResponse(t *testing.T) {
 	}
 	if len(failures) != 1 || len(calls) != 0 {
 		t.Errorf("%d failures and %d calls, want only one failure", len(failures), len(calls))
+	}
+}
+
+// A signature can cover the host, the query and any header.
+func TestRelayKeepsSignedParts(t *testing.T) {
+	signedParts := func(r *http.Request) string {
+		return fmt.Sprint(r.Host, r.URL.RequestURI(), r.Header["X-Forwarded-For"], r.Header["Forwarded"])
+	}
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, signedParts(r)) }))
+	defer service.Close()
+	relay, _, _ := startRelay(t, service)
+
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, relay+"//a%2Fb?z=1;y=2&a=100%", http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Header.Set("X-Forwarded-For", "192.0.2.1")
+	r.Header.Set("Forwarded", "for=192.0.2.1")
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+
+	if got, err := io.ReadAll(resp.Body); err != nil || string(got) != signedParts(r) {
+		t.Errorf("the service got %q, %v; want %q", got, err, signedParts(r))
 	}
 }
