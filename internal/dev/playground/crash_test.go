@@ -208,3 +208,29 @@ func TestDatesLetUnfinishedRealTickGoFirst(t *testing.T) {
 	}
 	wantCounts(ctx, t, p, 2)
 }
+
+// A real tick of the job takes longer than the schedule's interval, so a real tick is always unfinished.
+func TestScheduleDoesNotStarveDates(t *testing.T) {
+	slow.SkipIfShort(t)
+	t.Parallel()
+	o := counter(t, time.Hour, 0)
+	o.Speed = 600
+	f := &o.Functions[0]
+	f.Spec.Schedule = "rate(1 minute)"
+	p, ctx := mustOpen(t, withShortLease(o))
+	p.StartObserver()
+	p.startSchedule(ctx, f.Spec, true)
+	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Outcome == "continued" }); err != nil {
+		t.Fatal(err)
+	}
+
+	tick := time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC)
+	if err := p.simulateTicks(ctx, "counter", []time.Time{tick}, Progress{}); err != nil {
+		t.Fatal(err)
+	}
+
+	ended := time.Now().UnixMilli()
+	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Simulated && r.Tick > ended }); err != nil {
+		t.Errorf("the schedule did not continue: %v", err)
+	}
+}

@@ -34,7 +34,7 @@ type dateRunner struct {
 	function string
 	offset   atomic.Int64                   // simulated time minus real time
 	active   atomic.Pointer[dateSimulation] // nil while idle
-	turn     atomic.Pointer[chan struct{}]  // closed when the latest simulated tick ends
+	turn     atomic.Pointer[chan struct{}]  // closed when the latest simulated tick ends, or stops waiting for its turn
 }
 
 // dateSimulation controls a simulation in progress, which runs a job once for each tick in a
@@ -68,7 +68,7 @@ func (r *dateRunner) awaitIdle(ctx context.Context) bool {
 	}
 }
 
-// awaitTick waits for the simulated tick in progress, if any, or until ctx is canceled.
+// awaitTick waits for the simulated tick that is running or waiting for its turn, if any, or until ctx is canceled.
 func (r *dateRunner) awaitTick(ctx context.Context) {
 	if turn := r.turn.Load(); turn != nil {
 		select {
@@ -83,6 +83,20 @@ func (r *dateRunner) setNow(tick time.Time) { r.offset.Store(int64(time.Until(ti
 // takeTurn lets a job's real runs go first, and then keeps further events in Lambda's queue until the returned
 // function is called. A real run that met a simulated holder would be skipped, and its tick would lose its retry.
 func (p *Playground) takeTurn(ctx context.Context, j *deployedJob) (end func(), err error) {
+	// The schedule already waits from here, because new ticks could keep a long job busy forever.
+	turn := make(chan struct{})
+	j.dates.turn.Store(&turn)
+
+	release, err := p.holdAfterRealRuns(ctx, j)
+	if err != nil {
+		close(turn)
+		return nil, err
+	}
+	return func() { release(); close(turn) }, nil
+}
+
+// holdAfterRealRuns holds a job's events once no real run is in progress or ready to continue.
+func (p *Playground) holdAfterRealRuns(ctx context.Context, j *deployedJob) (release func(), err error) {
 	for {
 		release, err := p.Lambda.HoldEvents(j.function) //nolint:contextcheck // a process outlives this call
 		if err != nil {
@@ -91,9 +105,7 @@ func (p *Playground) takeTurn(ctx context.Context, j *deployedJob) (end func(), 
 
 		continues, err := p.awaitRealRuns(ctx, j)
 		if err == nil && !continues {
-			turn := make(chan struct{})
-			j.dates.turn.Store(&turn)
-			return func() { release(); close(turn) }, nil
+			return release, nil
 		}
 
 		release()
