@@ -234,3 +234,19 @@ func TestScheduleDoesNotStarveDates(t *testing.T) {
 		t.Errorf("the schedule did not continue: %v", err)
 	}
 }
+
+func TestDatesTakeOverFromFrozenRun(t *testing.T) {
+	t.Parallel()
+	o := stockOptions(t)
+	o.Functions[0].Spec.Timeout = 15 * time.Minute
+	p, ctx := mustOpen(t, withShortLease(o))
+	run := runToFirstWrite(ctx, t, p, spec.Name)
+	if err := p.Lambda.Freeze(run.Environment); err != nil {
+		t.Fatal(err)
+	}
+
+	tick := time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC)
+	if err := p.simulateTicks(ctx, spec.Name, []time.Time{tick}, Progress{}); err != nil {
+		t.Error(err)
+	}
+}

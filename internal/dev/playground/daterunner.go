@@ -80,6 +80,9 @@ func (r *dateRunner) awaitTick(ctx context.Context) {
 
 func (r *dateRunner) setNow(tick time.Time) { r.offset.Store(int64(time.Until(tick))) }
 
+// turnPollInterval is how often a simulated tick checks whether the real runs have ended.
+const turnPollInterval = 20 * time.Millisecond
+
 // takeTurn lets a job's real runs go first, and then keeps further events in Lambda's queue until the returned
 // function is called. A real run that met a simulated holder would be skipped, and its tick would lose its retry.
 func (p *Playground) takeTurn(ctx context.Context, j *deployedJob) (end func(), err error) {
@@ -112,14 +115,18 @@ func (p *Playground) holdAfterRealRuns(ctx context.Context, j *deployedJob) (rel
 		if err != nil {
 			return nil, err
 		}
+		if !wait.For(ctx, turnPollInterval) { // the due event cannot start if every process is frozen
+			return nil, context.Cause(ctx)
+		}
 	}
 }
 
 // awaitRealRuns waits for a job's real runs to end. It reports whether an unfinished tick is ready to continue.
+// It does not wait for a frozen run, because the simulated run can take over its lock.
 func (p *Playground) awaitRealRuns(ctx context.Context, j *deployedJob) (continues bool, err error) {
-	busy := func(env lambda.Environment) bool { return env.RequestID != "" }
+	busy := func(env lambda.Environment) bool { return env.RequestID != "" && env.State != lambda.StateFrozen }
 	for slices.ContainsFunc(p.Lambda.Environments(j.function), busy) {
-		if !wait.For(ctx, 20*time.Millisecond) {
+		if !wait.For(ctx, turnPollInterval) {
 			return false, context.Cause(ctx)
 		}
 	}
