@@ -101,9 +101,22 @@ func LastRunFailed(lock control.State, now time.Time) bool {
 	}
 	run := LastRun(lock)
 	outcome := singleton.Outcome(run.Outcome)
-	unfinished := run.Tick.After(lock.Tick)     // false for a completed tick, and for a run without a tick
-	died := run.Ended.IsZero() && outcome == "" // another lock client has freed the dead run's lock
-	return unfinished && !Waited(&run) && (died || outcome.IsError() || outcome == Released)
+	unfinished := run.Tick.After(lock.Tick) // false for a completed tick, and for a run without a tick
+	return unfinished && !Waited(&run) && (outcome.IsError() || outcome == Released)
+}
+
+// WithCrashAsFailure gives the outcome Failed to a long job's previous run, if that run died and its lock is now free.
+// [LastRunFailed] ignores a run without an outcome, and solotick up frees such locks. The result is only for reports.
+func WithCrashAsFailure(lock control.State) control.State {
+	died := lock.Prev != nil && lock.Prev.Ended.IsZero() && lock.Prev.Outcome == ""
+	if !died || lock.Held() || !LongTickUnfinished(lock) {
+		return lock
+	}
+
+	run := *lock.Prev // the caller shares the record
+	run.Outcome = string(singleton.Failed)
+	lock.Prev = &run
+	return lock
 }
 
 // Unit is the job's own lock or the lock of one partition.

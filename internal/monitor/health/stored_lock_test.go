@@ -39,3 +39,44 @@ func TestCauseNamesWaitThatOutlastsThePeriod(t *testing.T) {
 		t.Errorf("cause %q, want the end of the wait and no continuation", cause)
 	}
 }
+
+// freedAfterCrash returns a long job's lock that another client has taken from a dead run, and then released.
+func freedAfterCrash(now time.Time) control.State {
+	tick := now.Add(-time.Minute)
+	return control.State{
+		Tick: tick.Add(-time.Hour), Chain: &control.Chain{Tick: tick, Deadline: now.Add(time.Hour)},
+		Prev: &control.Record{Owner: "dead", Tick: tick, Started: tick},
+	}
+}
+
+// Callers describe the failed run of a free lock by its outcome.
+func TestLastRunFailedNeedsOutcomeOfFreeLock(t *testing.T) {
+	now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
+	if health.LastRunFailed(freedAfterCrash(now), now) {
+		t.Error("a run without an outcome counts as failed")
+	}
+}
+
+func TestWithCrashAsFailure(t *testing.T) {
+	now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		change func(*control.State)
+		failed bool
+	}{
+		"died":                  {func(*control.State) {}, true},
+		"died after its commit": {func(s *control.State) { s.Tick = s.Prev.Tick }, false},
+		"continued":             {func(s *control.State) { s.Prev.Ended, s.Prev.Outcome = now, "continued" }, false},
+		"a retry is running":    {func(s *control.State) { s.Owner, s.Renewed, s.Lease = "retry", now, time.Minute }, false},
+		"no run":                {func(s *control.State) { s.Prev = nil }, false},
+	} {
+		lock := freedAfterCrash(now)
+		c.change(&lock)
+
+		if got := health.LastRunFailed(health.WithCrashAsFailure(lock), now); got != c.failed {
+			t.Errorf("%s: failed = %t, want %t", name, got, c.failed)
+		}
+		if health.LastRunFailed(lock, now) {
+			t.Errorf("%s: the caller's lock has changed", name)
+		}
+	}
+}
