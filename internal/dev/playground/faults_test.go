@@ -64,7 +64,7 @@ func openUploader(t *testing.T, write string) (p *Playground, ctx context.Contex
 	f.Env[fencedWrite] = write
 	f.Env["SOURCE"] = service.URL + "/source"
 	f.Env["TARGET"] = service.URL + "/target"
-	f.URLs = []string{"SOURCE", "TARGET"}
+	f.Relayed = []string{"SOURCE", "TARGET"}
 	o.RelayURLs = true
 	p, ctx = mustOpen(t, o)
 

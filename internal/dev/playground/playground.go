@@ -46,7 +46,7 @@ type Options struct {
 	// Network simulates network conditions between the functions and DynamoDB.
 	Network endpoint.Network
 	// RelayURLs routes the jobs' requests to local HTTP services through the playground, which can then delay and
-	// show fenced writes. It changes the address in each loopback http URL that a job reads with solotick.URL.
+	// show fenced writes. It changes the address in each loopback http URL of [project.Function.Relayed].
 	// [Run] sets it.
 	RelayURLs bool
 	// Speed divides tick intervals and Lambda retry delays, but not leases. At 60, a five-minute

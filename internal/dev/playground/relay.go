@@ -20,13 +20,13 @@ type relays struct {
 
 type relayKey struct{ job, host string }
 
-// relayURLs changes the local URLs in a function's variables to point at relays.
+// relayURLs changes the local URLs in a function's relayed variables to point at relays.
 func (p *Playground) relayURLs(ctx context.Context, j *deployedJob, env map[string]string) error {
 	if !p.options.RelayURLs {
 		return nil
 	}
 
-	for _, name := range j.URLs {
+	for _, name := range j.Relayed {
 		u, err := url.Parse(env[name])
 		if err != nil || u.Scheme != "http" || u.User != nil || !loopback.Is(u.Hostname()) {
 			continue

@@ -15,7 +15,7 @@ const maxRuns = 20; // runs listed in the run panel
 const briefRun = 1500; // ms; a shorter run does not show the timeline, which would only flash
 const linger = 20_000; // ms that the timeline stays after a run
 const unfencedNote = "No fenced data write so far. A freeze can show only a rejected checkpoint or result, if the run sends one within seconds. "
-  + "Unfenced writes, such as emails, still succeed.";
+  + "Unfenced writes, such as emails, still succeed. Fenced HTTP writes appear only if SOLOTICK_RELAY names their URL's variable.";
 
 export class Job extends Row {
   /** @param {string} name */
