@@ -4,7 +4,7 @@ package browser
 
 import (
 	"fmt"
-	"slices"
+	"os"
 	"strings"
 	"testing"
 
@@ -26,10 +26,14 @@ if (!existsSync(marker)) {
 export async function handler() {}
 `
 
-// loadAllSamples loads the jobs of `make up`, and the job slow-start. As in `make up`, mail-digest is skipped
-// unless Python has its packages.
+// loadAllSamples loads the jobs of `make up`, and the job slow-start.
 func loadAllSamples(t *testing.T) playground.Options {
 	t.Helper()
+	python := os.Getenv("RUNTIME_PYTHON")
+	if python == "" {
+		t.Fatal("RUNTIME_PYTHON is not set, and mail-digest needs it: use make test-browser, or .ci/with-runtimes")
+	}
+
 	t.Chdir("../..")
 	slow := repository{T: t, dir: t.TempDir()}
 	slow.save("job.json", `{"name": "slow-start", "schedule": "rate(1 day)"}`)
@@ -39,11 +43,15 @@ func loadAllSamples(t *testing.T) playground.Options {
 		Packages: []string{"./functions/...", slow.dir},
 		Wrapper:  build(t, "./cmd/solotick"),
 		Commands: []string{
-			"functions/mail-digest/job.json=python3 -m awslambdaric digest.handler",
+			"functions/mail-digest/job.json=" + python + " digest.handler",
 			"functions/orders-export/job.json=aws-lambda-ric export.handler",
 			slow.dir + "/job.json=aws-lambda-ric index.handler",
 		},
 	}, 30)
+	if len(o.Problems) > 0 {
+		t.Fatalf("cannot load every sample: %q", o.Problems)
+	}
+
 	o.State = t.TempDir()
 	return o
 }
@@ -112,11 +120,6 @@ func TestSamples(t *testing.T) {
 		{"orders-export", false},
 		{"mail-digest", false},
 	} {
-		loaded := slices.ContainsFunc(o.Functions, func(f project.Function) bool { return f.Spec.Name == sample.job })
-		if !loaded && sample.job == "mail-digest" {
-			t.Log(o.Problems)
-			continue
-		}
 		step("freeze "+sample.job, func(p *tab) { p.checkFreeze(sample.job, sample.fences) })
 	}
 
