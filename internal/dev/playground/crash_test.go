@@ -111,6 +111,45 @@ func TestRestartKeepsCrash(t *testing.T) {
 	}
 }
 
+func TestRestartDuringTakeoverKeepsCrash(t *testing.T) {
+	o := withShortLease(stockOptions(t))
+	o.State = t.TempDir()
+	o.RetryDelays = []time.Duration{time.Hour}
+	first, ctx, err := Open(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	closeFirst := sync.OnceValue(func() error { return first.Close(context.Background()) })
+	defer closeFirst()
+
+	crashed := runToFirstWrite(ctx, t, first, spec.Name)
+	kill(ctx, t, first, crashed)
+	write := first.Endpoint.Hold(func(c endpoint.Call) bool {
+		return len(c.Writes) > 0 && c.Caller != crashed.Caller && c.Caller != endpoint.Runner
+	})
+	defer write.Release()
+	if err := first.Lambda.SkipRetryDelay(crashed.Request); err != nil {
+		t.Fatal(err)
+	}
+	if !occursWithin(ctx, write.Arrived, time.Minute) {
+		t.Fatal("the retry sent no write")
+	}
+
+	retry := awaitView(ctx, t, first, func(v board.View) bool { return len(v.Runs) == 2 }).Runs[1]
+	if err := first.freezeWith(retry.Environment, write, true); err != nil {
+		t.Fatal(err)
+	}
+	if err := closeFirst(); err != nil {
+		t.Fatal(err)
+	}
+
+	second, ctx := mustOpen(t, o)
+	second.showLock(ctx, spec.Name)
+	if h := second.Board.Since(0).Jobs[0].Health; h.Text != "failing" {
+		t.Errorf("health = %+v, want failing", h)
+	}
+}
+
 func TestRestartDuringDatesKeepsCrash(t *testing.T) {
 	o := withShortLease(stockOptions(t))
 	o.State = t.TempDir()

@@ -42,18 +42,25 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 			if !lock.Held() || mayBeAlive() {
 				continue
 			}
-			if lock.Holder == datesHolder { // it is no run, so it must not replace the last run
-				err = p.freeKeepingLastRun(ctx, lock, why)
-			} else {
-				err = p.controls.Release(ctx, lock, "solotick up", why)
-			}
-			if err != nil {
+			if err := p.freeInterrupted(ctx, lock, why); err != nil {
 				return err
 			}
 			p.Board.AddLine(j.Spec.Name, "", "the lock is free: "+why)
 		}
 	}
 	return nil
+}
+
+// freeInterrupted frees a lock whose holder the shutdown has interrupted, and keeps any crash before that holder.
+func (p *Playground) freeInterrupted(ctx context.Context, lock control.State, why string) error {
+	followsCrash := lock.Prev != nil && lock.Prev.Ended.IsZero() && lock.Prev.Tick.After(lock.Tick)
+	switch {
+	case lock.Holder == datesHolder: // it is not a run, so it must not replace the last run
+		return p.freeKeeping(ctx, lock, why, lastRecord)
+	case followsCrash:
+		return p.freeKeeping(ctx, lock, why, previousRecord)
+	}
+	return p.controls.Release(ctx, lock, "solotick up", why)
 }
 
 // freeCrashedLocks frees the locks of runs that crashed before the shutdown. The next session could not
@@ -73,7 +80,7 @@ func (p *Playground) freeCrashedLocks(ctx context.Context) (err error) {
 	for _, j := range p.jobs().current {
 		lock, lockErr := p.LockState(ctx, j.Spec.Name)
 		if lockErr == nil && p.Board.HolderDied(lock) {
-			lockErr = p.freeKeepingLastRun(ctx, lock, "its holder has crashed")
+			lockErr = p.freeKeeping(ctx, lock, "its holder has crashed", lastRecord)
 		}
 		if !errors.Is(lockErr, control.ErrChanged) { // a retry has taken over
 			err = errors.Join(err, lockErr)
@@ -82,9 +89,9 @@ func (p *Playground) freeCrashedLocks(ctx context.Context) (err error) {
 	return err
 }
 
-// freeKeepingLastRun frees a dead holder's lock. A plain release would record the last run as released, and
-// a job whose run has crashed would look healthy.
-func (p *Playground) freeKeepingLastRun(ctx context.Context, lock control.State, why string) error {
+// freeKeeping frees a dead holder's lock, and stores one of the item's records as the previous run. A plain release
+// would record the last run as released, and a job whose run has crashed would look healthy.
+func (p *Playground) freeKeeping(ctx context.Context, lock control.State, why string, record func(lockkit.Item) types.AttributeValue) error {
 	before, err := readLockItem(ctx, p.lockTable, lock.Job)
 	if err != nil {
 		return err
@@ -93,11 +100,17 @@ func (p *Playground) freeKeepingLastRun(ctx context.Context, lock control.State,
 		return err
 	}
 
-	if last := cmp.Or(before[lockitem.AttrRun], before[lockitem.AttrPrev]); last != nil {
-		return setPreviousRun(ctx, p.lockTable, lock.Job, last)
+	if kept := record(before); kept != nil {
+		return setPreviousRun(ctx, p.lockTable, lock.Job, kept)
 	}
 	return nil
 }
+
+func lastRecord(item lockkit.Item) types.AttributeValue {
+	return cmp.Or(item[lockitem.AttrRun], previousRecord(item))
+}
+
+func previousRecord(item lockkit.Item) types.AttributeValue { return item[lockitem.AttrPrev] }
 
 func readLockItem(ctx context.Context, locks *lockkit.LockTable, name string) (lockkit.Item, error) {
 	key, err := locks.Key(name)
