@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/phase"
+	"github.com/solotick/solotick/internal/runner/control"
 )
 
 // State is what a job is doing, in one word. Its [Level] says whether the job needs attention.
@@ -51,11 +52,17 @@ func (r Report) Current(f Facts) (Report, State) {
 	}
 
 	state := r.state(f)
+	if state == StateDead {
+		r.failedRun = r.Lock.Run // its lease may not have expired yet
+	}
 	if state == StateDead || f.PartitionEnded {
 		r = r.withDeadHolder()
 	}
 
-	r.Failure = cmp.Or(r.Failure, f.UnrecordedFailure)
+	if r.Failure == "" && f.UnrecordedFailure != "" {
+		r.Failure = f.UnrecordedFailure
+		r.failedRun = &control.Record{}
+	}
 	return r, state
 }
 

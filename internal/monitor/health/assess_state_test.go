@@ -10,6 +10,34 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
+func TestCurrentFailureDoesNotBlameCompletedTick(t *testing.T) {
+	now := time.Date(2026, 12, 17, 1, 0, 5, 0, time.UTC)
+	tick := now.Truncate(time.Hour)
+	done := tick.Add(-time.Hour)
+	free := control.State{Job: "report", Exists: true, Tick: done, Prev: &control.Record{Tick: done, Started: done, Ended: done, Outcome: "completed"}}
+
+	held := free
+	held.Owner = "owner"
+	held.Lease = time.Minute
+	held.Renewed = now
+	held.Run = &control.Record{Tick: tick, Started: tick}
+
+	for name, c := range map[string]struct {
+		lock  control.State
+		facts Facts
+		want  time.Time
+	}{
+		"holder ended within its lease": {held, Facts{HolderEnded: true}, tick},
+		"failed start":                  {free, Facts{UnrecordedFailure: "no module"}, time.Time{}},
+	} {
+		j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "report"}})
+		report, _ := Assess(Input{Job: j, Lock: c.lock, Now: now}).Current(c.facts)
+		if got := report.Unfinished().Entries; len(got) != 1 || !got[0].Last.Equal(c.want) {
+			t.Errorf("%s: unfinished work = %+v, want only the tick %s", name, got, c.want)
+		}
+	}
+}
+
 func TestCurrentStateAgreesWithLevel(t *testing.T) {
 	const lease = time.Minute
 	now := time.Date(2026, 12, 17, 1, 0, 0, 0, time.UTC)

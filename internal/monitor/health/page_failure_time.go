@@ -38,6 +38,9 @@ func (r Report) Onset(now time.Time) (at, tick time.Time) {
 // lastEndedRun returns the newest run that has ended or crashed, even if it succeeded. That is the current run
 // if its lease has expired, or else the previous run. It is zero if there is none.
 func (r Report) lastEndedRun() control.Record {
+	if r.failedRun != nil {
+		return *r.failedRun
+	}
 	if s := r.Lock; s.Run != nil && LeaseExpired(s, r.at) {
 		return *s.Run
 	}
