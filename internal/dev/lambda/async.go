@@ -246,7 +246,7 @@ func (s *Service) finishAttempt(event *asyncEvent, result Result) {
 		s.queue = append(s.queue, event)
 		s.events.put(Event{
 			Kind: EventRetry, Function: event.Function, RequestID: event.RequestID, Attempt: event.Attempts + 1,
-			Delay: delay, Reason: result.FunctionError + ": " + result.ErrorMessage,
+			Delay: delay, TooLate: !event.notBefore.Before(event.expires), Reason: result.FunctionError + ": " + result.ErrorMessage,
 		})
 	}
 }

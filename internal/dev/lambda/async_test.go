@@ -114,6 +114,13 @@ func TestExpiredEventIsDeadLettered(t *testing.T) {
 		letters[0].Attempts > 1 || letters[0].Time.Sub(letters[0].Accepted) < 100*time.Millisecond {
 		t.Errorf("dead letters %+v", letters)
 	}
+
+	eventually(t, "the dead letter", func() bool { return len(r.of(lambda.EventDeadLetter)) == 1 })
+	for _, retry := range r.of(lambda.EventRetry) {
+		if !retry.TooLate {
+			t.Errorf("%+v promises a retry", retry)
+		}
+	}
 }
 
 func TestThrottledEventWaits(t *testing.T) {

@@ -65,8 +65,10 @@ type Event struct {
 	Line      string `json:"line,omitempty"`
 	Truncated bool   `json:"truncated,omitempty"`
 	// Delay is the time until the next attempt, already divided by Options.Speed.
-	Delay      time.Duration `json:"delay,omitempty"`
-	DeadLetter *DeadLetter   `json:"dead_letter,omitempty"`
+	Delay time.Duration `json:"delay,omitempty"`
+	// TooLate reports that the event reaches its maximum age before that attempt, unless the delay is skipped.
+	TooLate    bool        `json:"too_late,omitempty"`
+	DeadLetter *DeadLetter `json:"dead_letter,omitempty"`
 }
 
 // maxQueuedEvents is the queue length at which logging blocks. It keeps a noisy function from

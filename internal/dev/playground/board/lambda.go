@@ -36,7 +36,7 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 		case p != nil:
 			p.PID = max(p.PID, e.PID)
 			b.observeProcess(p, e)
-		case e.Kind == lambda.EventRetry:
+		case e.Kind == lambda.EventRetry && !e.TooLate:
 			b.addLine(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will retry run %s in %s", runName(e.RequestID, e.Attempt-1), e.Delay.Round(100*time.Millisecond)))
 		case e.Kind == lambda.EventDeadLetter:
 			b.addLine(e.Time, e.Function, "", "trouble", deadLetterText(e))
