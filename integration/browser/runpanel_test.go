@@ -123,7 +123,7 @@ func TestRunPanel(t *testing.T) {
 	p.click("#run .buttons a")
 	p.until(`document.querySelector("#run .facts").textContent.includes("run 00000002")`) // the panel follows the newest run
 	next(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: x Error: Runtime exited with error: exit status 3"}})
-	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ not started")`)
+	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ failed to start")`)
 	p.until(`document.querySelector("#run .nothing").textContent === "No log output."`)
 	p.click("#run .others li:nth-child(3) a")
 	p.until(`document.querySelector("#run .message").textContent.startsWith("KeyError")`)

@@ -112,15 +112,16 @@ func TestSamples(t *testing.T) {
 	for _, sample := range []struct {
 		job    string
 		fences bool // its data
+		short  bool // its run ends before a person can click Freeze
 	}{
-		{"cache-refresh", true},
-		{"order-sweeper", true},
-		{"nightly-report", true},
-		{"order-snapshot", true},
-		{"orders-export", false},
-		{"mail-digest", false},
+		{"cache-refresh", true, false},
+		{"order-sweeper", true, false},
+		{"nightly-report", true, true},
+		{"order-snapshot", true, true},
+		{"orders-export", false, true},
+		{"mail-digest", false, true},
 	} {
-		step("freeze "+sample.job, func(p *tab) { p.checkFreeze(sample.job, sample.fences) })
+		step("freeze "+sample.job, func(p *tab) { p.checkFreeze(sample.job, sample.fences, sample.short) })
 	}
 
 	step("dates keep a crash, and its retry runs", (*tab).checkDatesAfterCrash)
@@ -145,11 +146,16 @@ func TestSamples(t *testing.T) {
 }
 
 // checkFreeze follows the banner of "Test the lock".
-func (p *tab) checkFreeze(job string, fences bool) {
+func (p *tab) checkFreeze(job string, fences, short bool) {
 	p.awaitIdle(job)
 	p.until(fmt.Sprintf(`document.querySelector("#%s .unfenced").checkVisibility() === %t`, job, !fences))
 
-	p.injectFault(job, "freeze", "[data-do=freeze].primary")
+	if short {
+		p.press("#" + job + " [data-do=stall]")
+		p.until(`document.querySelector("#` + job + ` [data-do=freeze].primary")`)
+	} else {
+		p.injectFault(job, "freeze", "[data-do=freeze].primary")
+	}
 	p.press("#" + job + " [data-do=deliver]")
 	p.until(fmt.Sprintf(`[...document.querySelectorAll("#%s .handover")].some(({ dataset }) => document.querySelector(".outcome[data-run='" + dataset.run + "']"))`, job))
 	p.press("#" + job + " [data-do=freeze].primary") // thaws
@@ -179,6 +185,10 @@ func (p *tab) checkDatesAfterCrash() {
 	p.simulate(job, "2020-01-01", "2020-01-03")
 	p.until(text("#"+job+" .range") + `.match(/Simulating \d of 3/) && document.querySelector("#` + job + ` .simulated li")?.checkVisibility()`)
 	p.screenshot("samples-simulating.png")
+	p.press("#" + job + " .last")
+	p.until(`(runs => runs.some((run) => run.endsWith("(simulated)")) && runs.some((run) => /^✕ [^(]+$/.test(run)))(
+		[...document.querySelectorAll("#run .others a")].map((link) => link.textContent))`)
+	p.press("#run .close")
 	p.until(text("#"+job+" .range") + `.includes("Simulated 3 of 3")`)
 	p.until(text("#"+job+" .last") + `.startsWith("✓ done") && ` + text("#"+job+" .health") + ` === "✓ healthy"`)
 	if faults := evaluate[[]string](p, `[...new Set(faults)]`); len(faults) > 0 {

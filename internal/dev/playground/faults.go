@@ -80,6 +80,26 @@ func (p *Playground) freeze(ctx context.Context, id string) error {
 	return p.freezeWith(id, write, sent)
 }
 
+// runAndFreeze delivers a tick, and freezes its run at its first fenced write. A short run ends before a user can
+// click Freeze.
+func (p *Playground) runAndFreeze(ctx context.Context, job string) error {
+	const timeout = 30 * time.Second
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("gave up after %s", timeout))
+	defer cancel()
+
+	if err := p.Board.AwaitIdle(ctx, job); err != nil {
+		return fmt.Errorf("another run is still in progress: %w", err)
+	}
+
+	write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.IsFencedWrite() && p.Board.IsCaller(job, c.Caller) })
+	run, err := p.runUntilWrite(ctx, job, write)
+	if err != nil {
+		write.Release()
+		return err
+	}
+	return p.freezeWith(run.Environment, write, true)
+}
+
 // awaitWrite waits until a write is intercepted, the run ends or ctx is canceled. It returns the run only if it has
 // ended.
 func (p *Playground) awaitWrite(ctx context.Context, run board.Run, write *endpoint.Hold) (ended board.Run, sent bool) {
@@ -109,7 +129,7 @@ func (p *Playground) freezeWith(id string, write *endpoint.Hold, sent bool) erro
 	}
 	p.held.add(fault{id, frozen}, write)
 	if sent {
-		p.Board.AddSent(id, "a write")
+		p.Board.AddSent(id, "a fenced write")
 	}
 	return nil
 }

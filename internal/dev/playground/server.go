@@ -90,7 +90,7 @@ func (p *Playground) serveAccount(w http.ResponseWriter, r *http.Request) {
 // do performs a web UI action.
 func (p *Playground) do(ctx context.Context, a page.Action) error {
 	var j *deployedJob // set for job actions
-	deliver := func(copies int, activity string) error {
+	announce := func(activity string) error {
 		if err := checkDeliverable(j.Spec); err != nil {
 			return err
 		}
@@ -99,6 +99,12 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		}
 
 		p.Board.AddLine(a.Job, "you", activity)
+		return nil
+	}
+	deliver := func(copies int, activity string) error {
+		if err := announce(activity); err != nil {
+			return err
+		}
 		return p.deliverNow(ctx, a.Job, copies)
 	}
 
@@ -109,6 +115,12 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		"resume":  func() error { return p.resume(ctx, a.Job) },
 		"tour":    func() error { return p.startTour(ctx, a.Job) },
 		"next":    func() error { return p.startNext(ctx, a.Job) },
+		"stall": func() error {
+			if err := announce("delivering a tick, to freeze its run at its first fenced write"); err != nil {
+				return err
+			}
+			return p.runAndFreeze(ctx, a.Job)
+		},
 		"dates": func() error {
 			ticks, err := Dates{a.From, a.To}.formTicks(j.Spec)
 			if err != nil {

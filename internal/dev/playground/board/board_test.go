@@ -142,6 +142,30 @@ func TestFeedShowsRetriesAndDeadLetters(t *testing.T) {
 	}
 }
 
+func TestFeedOmitsRetryAfterMaximumAge(t *testing.T) {
+	s := newFixture()
+	s.emit(1, lambda.EventRetry, func(e *lambda.Event) { e.Environment, e.TooLate = "", true })
+	if lines := s.Since(0).Lines; len(lines) != 0 {
+		t.Errorf("lines = %+v, want none", lines)
+	}
+}
+
+func TestSimulatedRunsDoNotDisplaceRealRun(t *testing.T) {
+	s := newFixture()
+	for n := range 2 * maxRuns {
+		e := lambda.Event{Kind: lambda.EventStarting, Time: time.Now(), Function: "job", Environment: fmt.Sprint("job-", n), RequestID: fmt.Sprint(n)}
+		s.ObserveLambda(e, fmt.Sprint("log]", n), n > 0)
+
+		e.Kind = lambda.EventEnded
+		e.Result = &lambda.Result{}
+		s.ObserveLambda(e, "", n > 0)
+	}
+
+	if runs := s.Since(0).Runs; len(runs) != maxRuns || runs[0].Simulated {
+		t.Errorf("%d runs, of which the oldest is %+v", len(runs), runs[0])
+	}
+}
+
 func TestInitFailureIsReportedAsNotStarted(t *testing.T) {
 	for log, want := range map[string]string{
 		"":                       "Runtime exited with error: exit status 3; no output",

@@ -11,7 +11,7 @@ import { Timeline } from "./timeline.js";
 
 /** @import { Environment, JobState, Run, Tick } from "./view.js" */
 
-const maxRuns = 20; // runs listed in the run panel
+const maxRuns = 20; // real runs listed in the run panel, which lists as many simulated runs
 const briefRun = 1500; // ms; a shorter run does not show the timeline, which would only flash
 const linger = 20_000; // ms that the timeline stays after a run
 const unfencedNote = "No fenced data write so far. A freeze can show only a rejected checkpoint or result, if the run sends one within seconds. "
@@ -44,6 +44,7 @@ export class Job extends Row {
     const actionButton = (text, what, title) => button(element("button", { title, data: { do: what } }, text), (node) => act(node, { do: what, job: name }));
     this.runNow = actionButton("Run now", "deliver", "Delivers a tick that is due now.");
     this.deliverTwice = actionButton("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.");
+    this.stall = actionButton("Run and freeze", "stall", "Delivers a tick, and freezes its run at its first fenced write.");
     this.nextTick = actionButton("Next tick", "next", "Simulates the next scheduled tick as if it were due now.");
     this.pause = button(element("button", { data: { do: "pause" } }, "Pause"), (node) => act(node, { do: this.state?.paused ? "resume" : "pause", job: name }));
     this.timeline = new Timeline(name);
@@ -63,7 +64,7 @@ export class Job extends Row {
         ["expires in", this.ends, "Time left on the lease. If the holder does not renew it, another run can take over."],
         ["last done", this.done, "The latest completed tick. Runs skip this tick and older ticks."],
       ].map(([term, value, title]) => element("div", { title }, element("dt", {}, term), value))),
-      element("div", { className: "buttons" }, this.deliverTwice),
+      element("div", { className: "buttons" }, this.stall, this.deliverTwice),
       this.unfenced);
     this.why.before(this.runNow);
     this.root.id = name;
@@ -101,7 +102,9 @@ export class Job extends Row {
     this.state = state;
     this.environments = environments;
     for (const run of runs) this.runs.set(run.id, run);
-    for (const id of [...this.runs.keys()].slice(0, -maxRuns)) this.runs.delete(id);
+    for (const ofKind of Map.groupBy([...this.runs.values()], ({ played }) => played).values()) {
+      for (const { id } of ofKind.slice(0, -maxRuns)) this.runs.delete(id);
+    }
     this.timeline.update(state, environments, runs, now);
     this.changed = true;
     if (isFirst) this.draw(now); // the row's height determines whether it is visible
@@ -125,7 +128,8 @@ export class Job extends Row {
     const { holder, last } = state;
     const lastRun = last && this.runs.get(last.run);
     const took = lastRun?.invoked ? `, took ${duration(lastRun.ended - lastRun.invoked)}` : "";
-    this.drawTimes(now, runs.find(({ ended, played }) => !ended && !played)?.began ?? 0, took);
+    const current = runs.find(({ ended, played }) => !ended && !played);
+    this.drawTimes(now, current?.began ?? 0, took, current?.invoked ? "running" : "starting");
     write(this.since, holder ? span(now - holder.since) : "–");
     const debugged = this.environments.some(({ held }) => held);
     let left = 0; // ms until the lease expires
@@ -147,6 +151,7 @@ export class Job extends Row {
     write(this.token, state.token ? String(state.token) : "none yet");
     write(this.pause, state.paused ? "Resume" : "Pause");
     this.runNow.hidden = Boolean(state.after); // its ticks come from its upstream jobs
+    this.stall.hidden = Boolean(state.after);
     this.deliverTwice.hidden = Boolean(state.after);
     this.nextTick.hidden = Boolean(state.after) && !state.schedule;
     write(this.done, state.done ? clock(state.done) : "–");

@@ -70,11 +70,12 @@ export class Row {
   /** drawTimes advances the times of the last run and the next tick.
    * @param {number} now
    * @param {number} running when the run in progress began, or 0
-   * @param {string} [took] follows the last run's age */
-  drawTimes(now, running, took = "") {
+   * @param {string} [took] follows the last run's age
+   * @param {string} [verb] what the run in progress is doing */
+  drawTimes(now, running, took = "", verb = "running") {
     if (!this.state) return;
     const { last } = this.state;
-    const next = running ? `running for ${span(now - running)}` : nextText(this.state, now);
+    const next = running ? `${verb} for ${span(now - running)}` : nextText(this.state, now);
     write(this.next, isOutOfDate() ? "out of date" : next);
     this.next.classList.toggle("running", Boolean(running) && !isOutOfDate());
     if (last) write(this.last, `${endText(last.look)} ${when(last.at, now)}${took}`);

@@ -158,7 +158,7 @@ export class RunPanel extends Panel {
    * @param {Run} [shown] */
   list(runs, shown) {
     const texts = [["newest", link(this.name), "follows the newest run"], ...runs.map((run) => [
-      `${run.ended ? run.look.sign : "●"} ${clock(run.began)}`, link(this.name, run.name), run.ended ? run.look.text : "running",
+      `${run.ended ? run.look.sign : "●"} ${clock(run.began)}${run.played ? " (simulated)" : ""}`, link(this.name, run.name), run.ended ? run.look.text : "running",
     ])];
     texts.forEach(([text, href, title], i) => {
       const item = this.others.children[i] ?? this.others.appendChild(element("li", {}, element("a")));

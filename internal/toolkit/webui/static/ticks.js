@@ -40,7 +40,7 @@ export class Ticks {
     this.strip.ariaLabel = `Recent ticks: ${counts.join(", ") || "none"}`;
     this.strip.replaceChildren( // keyboard users use the list instead
       ...Array.from({ length: stripLength - newest.length }, () => element("i")),
-      ...newest.reverse().map((tick) => tickLink(tick, { tabIndex: -1 }, ["done", ""].includes(tick.look.kind) ? "" : tick.look.sign)));
+      ...newest.reverse().map((tick) => tickLink(tick, { tabIndex: -1, ariaLabel: tick.look.text }, ["done", ""].includes(tick.look.kind) ? "" : tick.look.sign)));
     this.list.hidden = !listed || !items.length;
     this.list.replaceChildren(...(listed ? items : []).map((tick) => element("li", {}, tickLink(tick, {},
       element("time", { dateTime: new Date(tick.time).toISOString() }, dateTime(tick.time, timeZone)), ` ${endText(tick.look)}`))));

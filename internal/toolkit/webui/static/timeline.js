@@ -250,9 +250,10 @@ class ProcessHeader {
   update(state) {
     this.state = state;
     const { number, pid, busy, frozen, cut, gone } = state;
-    write(this.name, `process ${number}${busy || gone ? "" : ", idle"}, pid ${pid}`);
-    this.name.title = gone ? "" : `dlv attach ${pid}`;
-    this.root.ariaLabel = `process ${number}, pid ${pid}`;
+    const withPID = pid ? `, pid ${pid}` : ""; // unknown until the process has started
+    write(this.name, `process ${number}${busy || gone ? "" : ", idle"}${withPID}`);
+    this.name.title = gone || !pid ? "" : `dlv attach ${pid}`;
+    this.root.ariaLabel = `process ${number}${withPID}`;
     write(this.freeze, frozen ? "Thaw" : "Freeze");
     write(this.cut, cut ? "Reconnect" : "Disconnect");
     for (const node of [this.freeze, this.kill, this.cut]) {
