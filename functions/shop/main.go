@@ -22,16 +22,16 @@ import (
 )
 
 func main() {
-	address := flag.String("listen", "127.0.0.1:7071", "the address in the jobs' variables; see local.env")
+	port := flag.String("port", "7071", "the port in the jobs' variables; see local.env")
 	flag.Parse()
 
-	if err := run(context.Background(), *address); err != nil {
+	if err := run(context.Background(), *port); err != nil {
 		fmt.Fprintln(os.Stderr, "shop:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, address string) error {
+func run(ctx context.Context, port string) error {
 	s := orderGenerator{table: os.Getenv("SOLOTICK_ORDERS_TABLE"), client: dynamodb.New(dynamodb.Options{
 		Region: os.Getenv("AWS_REGION"), BaseEndpoint: aws.String(os.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
 		Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
@@ -43,7 +43,7 @@ func run(ctx context.Context, address string) error {
 		return err
 	}
 
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:"+port)
 	if err != nil {
 		return err
 	}

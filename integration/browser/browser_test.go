@@ -46,6 +46,9 @@ func freeAddress(t *testing.T) string {
 	return listener.Addr().String()
 }
 
+// shopFlags makes the shop listen on a result of freeAddress.
+func shopFlags(address string) string { return "--port " + strings.TrimPrefix(address, "127.0.0.1:") }
+
 // build compiles a command of the root module, and returns its path.
 func build(t *testing.T, pkg string) string {
 	t.Helper()
@@ -79,7 +82,7 @@ func loadSamples(t *testing.T, jobs project.Options, speed float64) playground.O
 	shop := build(t, "./functions/shop") // built first, because the jobs wait only briefly for it
 	return playground.Options{
 		Project: *samples, Listen: "127.0.0.1:0", Speed: speed,
-		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: []string{shop + " --listen " + address},
+		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: []string{shop + " " + shopFlags(address)},
 	}
 }
 

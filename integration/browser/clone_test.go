@@ -49,7 +49,7 @@ func TestMakeUpShowsNoErrorInFreshClone(t *testing.T) {
 	t.Setenv("PATH", filepath.Join(r.dir, ".cache/bin")+":"+os.Getenv("PATH"))
 	address := freeAddress(t)
 	r.replace("functions/shop/local.env", shopAddress, address)
-	r.replace("solotick.flags", "go run ./functions/shop", "go run ./functions/shop --listen "+address)
+	r.replace("solotick.flags", "go run ./functions/shop", "go run ./functions/shop "+shopFlags(address))
 	url, _ := r.serve("make", "up", "ARGS=--listen 127.0.0.1:0")
 	p := open(t)
 	p.do(chromedp.Navigate(url))
