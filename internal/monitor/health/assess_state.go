@@ -55,7 +55,7 @@ func (r Report) Current(f Facts) (Report, State) {
 	if state == StateDead {
 		r.failedRun = r.Lock.Run // its lease may not have expired yet
 	}
-	if state == StateDead || f.PartitionEnded {
+	if state == StateDead || f.PartitionEnded || freedAfterCrash(r.Lock) {
 		r = r.withDeadHolder()
 	}
 
@@ -110,6 +110,14 @@ func (r Report) TickState() State {
 		return StateOverdue
 	}
 	return StateContinuing
+}
+
+// freedAfterCrash reports whether the last run of a long job's unfinished tick has died, and another client has then
+// freed its lock. For example, `solotick up` does so at a restart.
+func freedAfterCrash(lock control.State) bool {
+	run := LastRun(lock)
+	died := run.Tick.After(lock.Tick) && run.Ended.IsZero() && run.Outcome == ""
+	return died && !lock.Held() && LongTickUnfinished(lock)
 }
 
 func (r Report) withDeadHolder() Report {

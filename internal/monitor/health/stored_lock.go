@@ -105,20 +105,6 @@ func LastRunFailed(lock control.State, now time.Time) bool {
 	return unfinished && !Waited(&run) && (outcome.IsError() || outcome == Released)
 }
 
-// WithCrashAsFailure gives the outcome Failed to a long job's previous run, if that run died and its lock is now free.
-// [LastRunFailed] ignores a run without an outcome, and solotick up frees such locks. The result is only for reports.
-func WithCrashAsFailure(lock control.State) control.State {
-	died := lock.Prev != nil && lock.Prev.Ended.IsZero() && lock.Prev.Outcome == ""
-	if !died || lock.Held() || !LongTickUnfinished(lock) {
-		return lock
-	}
-
-	run := *lock.Prev // the caller shares the record
-	run.Outcome = string(singleton.Failed)
-	lock.Prev = &run
-	return lock
-}
-
 // Unit is the job's own lock or the lock of one partition.
 type Unit struct {
 	Partition *control.Partition // nil for the job's own lock

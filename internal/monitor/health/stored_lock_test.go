@@ -5,9 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/contract/manifest"
 	"github.com/solotick/solotick/internal/monitor/catalog"
 	"github.com/solotick/solotick/internal/monitor/health"
 	"github.com/solotick/solotick/internal/runner/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 func TestResumesLooksAtTheNextAttempt(t *testing.T) {
@@ -57,26 +59,25 @@ func TestLastRunFailedNeedsOutcomeOfFreeLock(t *testing.T) {
 	}
 }
 
-func TestWithCrashAsFailure(t *testing.T) {
+func TestLongJobRetriesAfterCrashUnderFreeLock(t *testing.T) {
 	now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
 		change func(*control.State)
-		failed bool
+		want   health.Level
 	}{
-		"died":                  {func(*control.State) {}, true},
-		"died after its commit": {func(s *control.State) { s.Tick = s.Prev.Tick }, false},
-		"continued":             {func(s *control.State) { s.Prev.Ended, s.Prev.Outcome = now, "continued" }, false},
-		"a retry is running":    {func(s *control.State) { s.Owner, s.Renewed, s.Lease = "retry", now, time.Minute }, false},
-		"no run":                {func(s *control.State) { s.Prev = nil }, false},
+		"died":                  {func(*control.State) {}, health.Retrying},
+		"died after its commit": {func(s *control.State) { s.Tick = s.Prev.Tick }, health.Healthy},
+		"continued":             {func(s *control.State) { s.Prev.Ended, s.Prev.Outcome = now, "continued" }, health.Healthy},
+		"a retry is running":    {func(s *control.State) { s.Owner, s.Renewed, s.Lease = "retry", now, time.Minute }, health.Healthy},
+		"no run":                {func(s *control.State) { s.Prev = nil }, health.Healthy},
 	} {
 		lock := freedAfterCrash(now)
 		c.change(&lock)
 
-		if got := health.LastRunFailed(health.WithCrashAsFailure(lock), now); got != c.failed {
-			t.Errorf("%s: failed = %t, want %t", name, got, c.failed)
-		}
-		if health.LastRunFailed(lock, now) {
-			t.Errorf("%s: the caller's lock has changed", name)
+		j := catalog.FromManifest(manifest.Job{Spec: job.Spec{Name: "report", FinishWithin: time.Hour}})
+		report, _ := health.Assess(health.Input{Job: j, Lock: lock, Now: now}).Current(health.Facts{})
+		if got := report.Level(); got != c.want {
+			t.Errorf("%s: level = %s, want %s", name, got, c.want)
 		}
 	}
 }

@@ -39,7 +39,6 @@ func (b *Board) assess(j *JobView, s control.State, now time.Time) {
 		}
 	}
 
-	s = health.WithCrashAsFailure(s)
 	j.report = health.Assess(health.Input{Job: m.Job, Lock: s, Watched: m.Watched, Delivered: m.Delivered, Evidence: &m.Evidence, Now: now})
 	pipeline := health.Pipeline{Lookup: b.report, Now: now}
 	j.shown = pipeline.Complete(j.report)
