@@ -56,7 +56,9 @@ func TestOnlyHealthWritesReport(t *testing.T) {
 func listCompiled(t *testing.T, pattern string) map[string]compiled {
 	t.Helper()
 	walk(t)
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles,Deps", pattern).Output()
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles,Deps", pattern)
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
