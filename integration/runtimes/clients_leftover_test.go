@@ -69,7 +69,8 @@ func TestCachedRunFailsNextTick(t *testing.T) {
 	})
 }
 
-// AWS's runtime client sends the handler's response before the call's request.
+// AWS's runtime client sends the handler's response before the call's request. On a busy machine, the request can
+// win. A commit then succeeds, and a loop fails with an error of its own.
 func TestUnawaitedCallFailsRun(t *testing.T) {
 	t.Parallel()
 	for _, call := range []string{"commit", "checkpoint", "pages", "items"} {
@@ -79,9 +80,9 @@ func TestUnawaitedCallFailsRun(t *testing.T) {
 
 			j := newClientJob(t, sdks(t)[1])
 			res := j.deployLeftover("unawaited", noTmp).Invoke(tick(1, call))
-			committed := call == "commit" && j.written() == "100000" // on a busy machine, the request can win
-			if !committed && !strings.Contains(res.ErrorMessage, "await the") {
-				t.Errorf("got %s, want a failure", res.Payload)
+			committed := call == "commit" && j.written() == "100000"
+			if !committed && !strings.Contains(res.ErrorMessage, "the handler returned before its loop") {
+				t.Errorf("got %s, want an error that names the unfinished call", res.Payload)
 			}
 
 			j.deployLeftover("awaited", noTmp).MustSucceed(tick(1, call), singleton.Completed)
