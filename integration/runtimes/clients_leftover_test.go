@@ -81,8 +81,10 @@ func TestUnawaitedCallFailsRun(t *testing.T) {
 			j := newClientJob(t, sdks(t)[1])
 			res := j.deployLeftover("unawaited", noTmp).Invoke(tick(1, call))
 			committed := call == "commit" && j.written() == "100000"
-			if !committed && !strings.Contains(res.ErrorMessage, "the handler returned before its loop") {
-				t.Errorf("got %s, want an error that names the unfinished call", res.Payload)
+			explained := strings.Contains(res.ErrorMessage, "the handler returned before its loop") &&
+				strings.Contains(res.ErrorMessage, "await")
+			if !committed && !explained {
+				t.Errorf("got %s, want an error that names the unfinished call and says to await it", res.Payload)
 			}
 
 			j.deployLeftover("awaited", noTmp).MustSucceed(tick(1, call), singleton.Completed)
