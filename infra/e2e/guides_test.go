@@ -151,6 +151,9 @@ func synthesizeGuides(t *testing.T) string {
 	runScript(t, project, readme.Block(t, deployGuide, "commands: library from clone"))
 	runScript(t, project, readme.Block(t, deployGuide, "commands: constructs from clone"))
 
+	electionSetup := readme.Commands(t, root+"/docs/election.md", "module")
+	runScript(t, project, electionSetup[len(electionSetup)-1]) // copies the sample; the module exists already
+
 	for path, source := range guideFiles(t) {
 		file := filepath.Join(project, path)
 		noError(t, os.MkdirAll(filepath.Dir(file), 0o755))
@@ -173,10 +176,9 @@ func guideFiles(t *testing.T) map[string]string {
 		"infra/billing.go": string(read(t, testdata+"infra/billing.go")),
 	}
 	for page, paths := range map[string][]string{
-		frontPage:                  {"refill/main.go"},
-		deployGuide:                {"jobs/jobs.go", "infra/jobs.go"},
-		lockGuide:                  {"infra/main.go"},
-		root + "/docs/election.md": {"localdb/main.go", "sweeper/main.go"},
+		frontPage:   {"refill/main.go"},
+		deployGuide: {"jobs/jobs.go", "infra/jobs.go"},
+		lockGuide:   {"infra/main.go"},
 	} {
 		for _, path := range paths {
 			files[path] = readme.Block(t, page, "file: "+path)

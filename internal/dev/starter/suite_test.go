@@ -5,6 +5,7 @@ package starter
 import (
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/repo/readme"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
@@ -20,17 +22,19 @@ const testingGuide = "../../../docs/testing.md"
 
 // This test follows the testing guide's steps for DynamoDB Local, with another server.
 func TestLaterStepsIntegrationSuite(t *testing.T) {
-	const handler, sample = "functions/refill/main.go", "e2e/refill_test.go"
+	const handler = "functions/refill/main.go"
 	u, _ := newDeveloper(t)
 	db := dynamotest.New()
 	commits := u.useExternalDynamoDB(db)
 
-	u.sh("solotick new refill && cd refill && mkdir e2e")
+	u.sh("solotick new refill && cd refill")
 	for _, path := range []string{"jobs/refill.go", handler, "tables.json"} {
 		u.save(path, readme.Block(u, goGuide, "file: "+path)+"\n")
 	}
-	u.save(sample, readme.Block(u, testingGuide, "file: "+sample)+"\n")
-	suite := readme.Block(u, testingGuide, "commands: job on DynamoDB Local")
+	clone, err := filepath.Abs("../../..")
+	u.must(err)
+	copySample, suite, _ := strings.Cut(readme.Block(u, testingGuide, "commands: job on DynamoDB Local"), "\n")
+	u.sh(strings.Replace(copySample, "CLONE", shell.Line(clone), 1))
 
 	u.subtest("without up", (*user).checkSuiteNeedsUp)
 

@@ -23,7 +23,7 @@ const (
 
 func TestElectionSample(t *testing.T) {
 	slow.SkipIfShort(t)
-	sweeper := Build(t, "../../..", Block(t, electionGuide, "file: sweeper/main.go"))
+	sweeper := Build(t, "../../..", readExample(t, "examples/election/sweeper/main.go"))
 
 	t.Run("a signal hands over the lock", func(t *testing.T) {
 		t.Parallel()
@@ -82,10 +82,10 @@ func serve(t *testing.T) (*dynamotest.DB, string) {
 func startLocalTable(t *testing.T) string {
 	t.Helper()
 	const anyPort = "127.0.0.1:0"
-	program := strings.Replace(Block(t, electionGuide, "file: localdb/main.go"), localAddress, anyPort, 1)
+	program := strings.Replace(readExample(t, "examples/election/localdb/main.go"), localAddress, anyPort, 1)
 	table := start(t, Build(t, "../../..", program), anyPort)
 
-	serving := regexp.MustCompile(`serving DynamoDB at (\S+);`)
+	serving := regexp.MustCompile(`serving DynamoDB.* address=(\S+)\n`)
 	table.await(serving.String())
 	return serving.FindStringSubmatch(table.log())[1]
 }

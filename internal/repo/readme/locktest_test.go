@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// The lock sample's tests, including the one in the testing guide, accept only correct handlers.
+// The lock sample's tests accept only correct handlers.
 func TestCreditTestSample(t *testing.T) {
 	slow.SkipIfShort(t)
 	executable := buildCreditTest(t)
@@ -55,7 +55,7 @@ func checkUneditedCredit(t *testing.T, executable string) {
 	}
 }
 
-// buildCreditTest compiles the guide's test with the editable example and its tests, without changing the source tree.
+// buildCreditTest compiles the editable example with its tests, without changing the source tree.
 func buildCreditTest(t *testing.T) (executable string) {
 	t.Helper()
 	example, err := filepath.Abs(filepath.Dir("../../../" + creditExample))
@@ -65,15 +65,13 @@ func buildCreditTest(t *testing.T) (executable string) {
 
 	dir := t.TempDir()
 	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{
-		filepath.Join(example, "main.go"):      filepath.Join(dir, "main.go"),
-		filepath.Join(example, "main_test.go"): filepath.Join(dir, "main_test.go"),
+		filepath.Join(example, "main.go"): filepath.Join(dir, "main.go"),
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, content := range map[string]string{
 		"main.go":      editableCredit(t),
-		"main_test.go": Block(t, "../../../docs/testing.md", "file: credit/main_test.go"),
 		"overlay.json": string(overlay),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
