@@ -67,6 +67,35 @@ once report 2027-01-05 2027-01-06 2027-01-07 2027-01-08 2027-01-09
 solotick status --check
 pages report:overdue
 
+== new-zone-with-a-partition-and-a-rerun
+start 2027-01-06T01:50
+checks 12h
+job report kind=calendar unit=day first=2027-01-05 partitions=1 calendarzone=America/New_York at="cron(0 2 * * ? *)"
+solotick progress report --start-from 2027-01-05 --reason new
+until 2027-01-08T03:00
+job report like=report calendarzone=Pacific/Auckland first=2027-01-07
+solotick run report --force --yes --tick 2027-01-08T02:00:00Z
+until 2027-01-09T03:00
+once report 2027-01-05 2027-01-06 2027-01-07 2027-01-08
+
+# The second calendar is deployed after its first day has ended in a tick of the first calendar.
+== late-second-calendar-moves-to-a-new-job
+start 2027-01-05T14:50
+checks 12h
+job report kind=calendar unit=day first=2027-01-05 calendarzone=Asia/Tokyo at="cron(0 6,15 * * ? *)"
+until 2027-01-07T16:00
+job report like=report calendarzone=America/New_York first=2027-01-06 data=west
+until 2027-01-08T06:30
+says 1 "move this calendar to a new job" solotick why report
+job west like=report at="cron(0 6 * * ? *)"
+job report like=report calendarzone=Asia/Tokyo first=2027-01-05 data=report
+until 2027-01-09T13:00
+copy
+until 2027-01-10T07:00
+once report 2027-01-05 2027-01-06 2027-01-07 2027-01-08 2027-01-09
+once west 2027-01-06 2027-01-07 2027-01-08 2027-01-09
+pages report:overdue west:overdue
+
 == final-handler-has-its-own-zone
 start 2027-01-06T15:50
 checks 24h
