@@ -13,7 +13,7 @@ import (
 // the same tick. Due returns the latest multiple of the interval every, in UTC, that is at most 5
 // seconds ahead. For example, hourly timers that fire at 08:59:57, 09:00:00.1 and 09:00:00.3 all
 // get the 09:00 tick. A timer that fires earlier gets the 08:00 tick. An interval of 0 or less
-// means one minute.
+// means one minute, so every replica must then fire within 55 seconds of the scheduled time.
 //
 // If the timer follows a time zone, as cron does, pass 0. With 24 hours, two daily firings can
 // get the same tick when the clocks go forward, and Do skips the second as a duplicate. Pass the
