@@ -24,11 +24,10 @@ type typedTime struct {
 var manualTimes = map[string]typedTime{
 	`why billing --at 02:00`: {explainsTick, "2026-12-07 02:00", "2026-12-07 02:00"},
 
-	`run billing --tick now`:                  {repeatsNothing, "2026-12-07 02:00", "2026-12-07 02:00"},
-	`run billing --tick 02:00`:                {repairsFailedTick, "2026-12-07 02:00", "2026-12-07 02:00"},
-	`run billing --tick "2026-06-02 04:00"`:   {repairsFailedTick, "2026-06-02 04:00", "2026-06-02 04:00"},
-	`run billing --tick "2026-06-06 04:00"`:   {repairsFailedTick, "2026-06-06 04:00", "2026-06-06 04:00"},
-	`run billing --tick 2026-12-26T02:00:00Z`: {repairsExactTick, "2026-12-26 02:00", "2026-12-26 02:00"},
+	`run billing --tick now`:                {repeatsNothing, "2026-12-07 02:00", "2026-12-07 02:00"},
+	`run billing --tick 02:00`:              {repairsFailedTick, "2026-12-07 02:00", "2026-12-07 02:00"},
+	`run billing --tick "2026-06-02 04:00"`: {repairsFailedTick, "2026-06-02 04:00", "2026-06-02 04:00"},
+	`run billing --tick "2026-06-06 04:00"`: {repairsFailedTick, "2026-06-06 04:00", "2026-06-06 04:00"},
 
 	`run billing --tick 02:00 --force`:                                         {redoesTicks, "2026-12-07 02:00", "2026-12-07 02:00"},
 	`run billing --from '2026-12-01 02:00' --to '2026-12-07 02:00:59' --force`: {redoesTicks, "2026-12-01 02:00", "2026-12-07 02:00"},
@@ -41,6 +40,8 @@ var manualTimes = map[string]typedTime{
 
 // otherTimes has commands that the manual describes without an example.
 var otherTimes = map[string]typedTime{
+	`run billing --tick 2026-12-26T02:00:00Z`: {repairsExactTick, "2026-12-26 02:00", "2026-12-26 02:00"},
+
 	`history billing --from 02:00 --to 02:00`: {explainsTick, "2026-12-07 02:00", "2026-12-07 02:00"},
 	`run billing --tick 02:00 --skipped`:      {retriesSkippedItem, "2026-12-07 02:00", "2026-12-07 02:00"},
 	`progress billing --skip --tick 02:00`:    {skipsFailedTick, "2026-12-07 02:00", "2026-12-07 02:00"},
