@@ -43,6 +43,11 @@ var mains = map[string]func(){
 	"wrapped":         wrappedMain,
 	"catch-all":       catchAllMain,
 	"with partitions": partitionedMain,
+
+	"leaking Start":      leakingStartMain,
+	"leaking Wrap":       leakingWrapMain,
+	"leaking middleware": leakingMiddlewareMain,
+
 	"with a table": func() {
 		c := counter{db: solotick.DynamoDB(), stock: solotick.Table("STOCK_TABLE", "with the stock")}
 		solotick.Start(stockCount, c.count)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 
 	"github.com/solotick/solotick/internal/base/clock"
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/base/statuscode"
 	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/function/adopt"
@@ -29,6 +30,8 @@ import (
 // errors. Each rule or schedule has a separate lock, and a completed tick does not run again.
 // Other events, such as HTTP requests, pass through without a lock. The [guarantees page] has
 // the rules for triggers, lock names and outcomes, which Wrap shares with the wrapper.
+//
+// If an error contains a secret that package secret has read, Wrap returns an error that wraps it and masks the secret.
 //
 // A response whose JSON has a top-level statusCode from 500 to 599 fails the run. Lambda still
 // receives that response, so it does not retry the event.
@@ -75,10 +78,7 @@ func Wrap(handler any, options ...lambda.Option) any {
 	variables := adopt.Environment()
 	adopt.RestoreRole(variables)
 	if adopt.UnderWrapper(variables) || adopt.SAMLocal(variables) {
-		if len(options) == 0 {
-			return handler
-		}
-		return lambda.NewHandlerWithOptions(handler, options...)
+		return middleware.Around(handler, passThrough, options)
 	}
 
 	clock.AllowDebugger()
@@ -114,6 +114,12 @@ func (p *program) newRunner(variables map[string]string) *adopt.Runner {
 	return runner
 }
 
+// passThrough calls the handler without a lock.
+func passThrough(ctx context.Context, payload []byte, handler middleware.Call) (any, error) {
+	response, err := handler(ctx, payload)
+	return response, errtext.MaskError(err)
+}
+
 // wrapped is the middleware of an adopted Go function.
 type wrapped struct {
 	runner   *adopt.Runner
@@ -123,12 +129,12 @@ type wrapped struct {
 
 func (w wrapped) serve(ctx context.Context, payload []byte, handler middleware.Call) (any, error) {
 	if _, locked := RunFromContext(ctx); locked { // the handler is wrapped twice
-		return handler(ctx, payload)
+		return passThrough(ctx, payload, handler)
 	}
 
 	d := w.runner.Receive(ctx, payload, w.initTime())
 	if d.Guarantee == trigger.Unlocked {
-		return handler(ctx, payload)
+		return passThrough(ctx, payload, handler)
 	}
 
 	ctx, cancel := w.clock.Adopt(ctx)
@@ -154,7 +160,7 @@ func (w wrapped) serve(ctx context.Context, payload []byte, handler middleware.C
 	})
 
 	if called && adopt.HandlerReplies(res, err, failure != nil) {
-		return response, failure
+		return response, errtext.MaskError(failure)
 	}
 	return res, err
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/aws/aws-lambda-go/lambda/messages"
+
+	"github.com/solotick/solotick/internal/base/errtext"
 )
 
 // panicOrigin is a handler's panic. The invocation's goroutine repeats the panic after the release,
@@ -28,13 +30,13 @@ func originOf(recovered any) panicOrigin {
 // the error that the runtime would have reported for the original panic.
 func (p panicOrigin) value() any {
 	if _, own := p.recovered.(messages.InvokeResponse_Error); own || !calledByRuntime() {
-		return p.recovered
+		return errtext.MaskPanic(p.recovered)
 	}
 	typ := reflect.TypeOf(p.recovered)
 	if typ.Kind() == reflect.Pointer {
 		typ = typ.Elem()
 	}
-	report := messages.InvokeResponse_Error{Message: fmt.Sprint(p.recovered), Type: typ.Name(), ShouldExit: true}
+	report := messages.InvokeResponse_Error{Message: errtext.MaskFetched(fmt.Sprint(p.recovered)), Type: typ.Name(), ShouldExit: true}
 	for _, f := range p.frames {
 		// The runtime's format has the package's import path in Path, and not in Label.
 		packages := strings.Split(f.Function, "/")

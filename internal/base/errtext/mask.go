@@ -31,11 +31,15 @@ var (
 // Mask finds them by their wording, because an error that has passed through a client is only text.
 func Mask(text string) string {
 	values := secretValues(os.Environ())
+	return maskAroundPositions(text, func(part string) string { return maskTokens(maskCredentials(values.Replace(part))) })
+}
 
+// maskAroundPositions applies replace to all text but the phrases with an item key or cursor.
+func maskAroundPositions(text string, replace func(string) string) string {
 	var masked strings.Builder
 	for text != "" {
 		start, end := findPosition(text)
-		masked.WriteString(maskTokens(maskCredentials(values.Replace(text[:start]))))
+		masked.WriteString(replace(text[:start]))
 		masked.WriteString(text[start:end])
 		text = text[end:]
 	}

@@ -51,5 +51,5 @@ func Omitted(report runtimeapi.Report) string {
 
 // HasTypeName reports whether an error's type tells an operator anything. Most of Go's errors share a few types.
 func HasTypeName(report runtimeapi.Report) bool {
-	return !slices.Contains([]string{"", "errorString", "wrapError", "wrapErrors", "joinError", "OutcomeError"}, report.Type)
+	return !slices.Contains([]string{"", "errorString", "wrapError", "wrapErrors", "joinError", "maskedError", "OutcomeError"}, report.Type)
 }

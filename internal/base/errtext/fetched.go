@@ -1,0 +1,51 @@
+package errtext
+
+import (
+	"fmt"
+
+	"github.com/aws/aws-lambda-go/lambda/messages"
+)
+
+// This file masks what a handler passes to the Lambda runtime, which logs it. It replaces only the secrets of
+// AddSecret. The other rules of Mask are guesses, and a caller of the function may need the exact error.
+
+// MaskFetched is like [Mask], but replaces only the secrets of [AddSecret].
+func MaskFetched(text string) string { return maskAroundPositions(text, secretValues(nil).Replace) }
+
+// MaskError returns err itself, unless its text has a secret of [AddSecret]. The result then wraps err.
+func MaskError(err error) error {
+	if err == nil {
+		return nil
+	}
+	if report, ok := err.(messages.InvokeResponse_Error); ok { //nolint:errorlint // the runtime recognizes no wrapped report
+		report.Message = MaskFetched(report.Message)
+		return report
+	}
+
+	text := fmt.Sprint(err) // Error can panic for a nil pointer
+	if masked := MaskFetched(text); masked != text {
+		return &maskedError{masked, err}
+	}
+	return err
+}
+
+// MaskPanic is [MaskError] for a panic's value. Any other value with a secret becomes a string.
+func MaskPanic(value any) any {
+	if err, ok := value.(error); ok {
+		return MaskError(err)
+	}
+
+	text := fmt.Sprint(value)
+	if masked := MaskFetched(text); masked != text {
+		return masked
+	}
+	return value
+}
+
+type maskedError struct {
+	text     string
+	original error
+}
+
+func (e *maskedError) Error() string { return e.text }
+func (e *maskedError) Unwrap() error { return e.original }
