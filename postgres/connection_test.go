@@ -70,6 +70,9 @@ func TestPostgresJobsRepeatBehindPooler(t *testing.T) {
 		p.want("TABLE total", "6")
 		p.want("SELECT sum(n) FROM log", "14")
 
+		wantError(t, p.deliver(w, 4, addPages(3, inPool(newerClaim))).Err, "stale")
+		p.want("TABLE total", "7") // only the first page
+
 		var changed string
 		const settings = "SELECT coalesce(string_agg(name, ' '), '') FROM pg_settings WHERE source = 'session' AND name ~ 'row_security|timeout'"
 		err := p.connect(p.url).QueryRow(t.Context(), settings, pgx.QueryExecModeSimpleProtocol).Scan(&changed)

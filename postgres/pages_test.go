@@ -30,6 +30,7 @@ import (
 const (
 	totalTable = "CREATE TABLE total AS SELECT 0 AS n; CREATE TABLE log (n int);"
 	addOne     = "UPDATE total SET n = n + 1"
+	newerClaim = "UPDATE solotick_progress SET token = token + 1 WHERE slot = '0'"
 )
 
 // pageScope is what a page function can use.
@@ -64,6 +65,19 @@ func addPages(pages int, once func(pageScope) error) work {
 	}
 }
 
+func inPool(statement string) func(pageScope) error {
+	return func(s pageScope) error {
+		_, err := s.db.Exec(s.ctx, statement)
+		return err
+	}
+}
+
+// failAtCommit makes a deferred trigger raise an error code.
+func failAtCommit(code string) func(pageScope) error {
+	return inTx(`CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE SQLSTATE '` + code + `'; END $$;
+		CREATE CONSTRAINT TRIGGER fail AFTER INSERT ON log INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail(); INSERT INTO log VALUES (1)`)
+}
+
 // rollBackOwn is a service's helper that begins its own transaction, or a savepoint.
 func rollBackOwn(ctx context.Context, db interface {
 	Begin(context.Context) (pgx.Tx, error)
@@ -95,15 +109,18 @@ func testPageMistakes(t *testing.T, mode pgx.QueryExecMode) {
 		"batch":                {once: func(s pageScope) error { return batch(s).Close() }},
 		"savepoint":            {once: func(s pageScope) error { return rollBackOwn(s.ctx, s.tx) }},
 		"helper's transaction": {once: func(s pageScope) error { return rollBackOwn(s.ctx, s.db) }},
-		"write through pool":   {once: func(s pageScope) error { _, err := s.db.Exec(s.ctx, "INSERT INTO log VALUES (1)"); return err }},
+		"write through pool":   {once: inPool("INSERT INTO log VALUES (1)")},
 		"copy": {once: func(s pageScope) error {
 			_, err := s.tx.CopyFrom(s.ctx, pgx.Identifier{"log"}, []string{"n"}, pgx.CopyFromRows([][]any{{1}}))
 			return err
 		}},
-		"wait":     {once: func(pageScope) error { return solotick.RetryAfter(2 * time.Second) }},
-		"deadlock": {once: inTx("DO $$ BEGIN RAISE SQLSTATE '40P01'; END $$")},
-		"conflict at the commit": {once: inTx(`CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE SQLSTATE '40001'; END $$;
-			CREATE CONSTRAINT TRIGGER fail AFTER INSERT ON log INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail(); INSERT INTO log VALUES (1)`)},
+		"wait":                   {once: func(pageScope) error { return solotick.RetryAfter(2 * time.Second) }},
+		"deadlock":               {once: inTx("DO $$ BEGIN RAISE SQLSTATE '40P01'; END $$")},
+		"conflict at the commit": {once: failAtCommit("40001")},
+
+		"newer run":                      {once: inPool(newerClaim), err: "stale"},
+		"lost page":                      {once: inPool("UPDATE solotick_progress SET pages = 0, next_cursor = ''"), err: "lost commits", repeats: true},
+		"division by zero at the commit": {once: failAtCommit("22012"), err: "22012"},
 
 		"error":              {once: inTx("SELECT 1/0"), err: "division by zero"},
 		"ignored error":      {once: func(s pageScope) error { inTx("SELECT 1/0")(s); return nil }, err: "25P02"},
@@ -168,15 +185,57 @@ func TestPostgresPagesAndSQLPagesResumeEachOther(t *testing.T) {
 	})
 }
 
+// The connection of an earlier page belongs to the pool, or to a later page.
+func TestPostgresPagesClosesEarlierTransaction(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *singletontest.World) {
+		p := newSchema(t, totalTable)
+		var earlier []pgx.Tx
+		page := func(ctx context.Context, tx pgx.Tx, page int) (int, bool, error) {
+			for _, kept := range earlier {
+				if _, err := kept.Exec(ctx, addOne); !errors.Is(err, pgx.ErrTxClosed) {
+					t.Errorf("got %v, want ErrTxClosed", err)
+				}
+			}
+			savepoint, err := tx.Begin(ctx)
+			earlier = append(earlier, tx, savepoint)
+			return page + 1, page < 2, err
+		}
+
+		wantError(t, p.deliver(w, 0, func(ctx context.Context, run *solotick.Run, db *pgxpool.Pool) error {
+			return Pages(ctx, run, db, page)
+		}).Err, "")
+		p.want("TABLE total", "0")
+	})
+}
+
+func TestPostgresPagesHasFaultPointAtEachCommit(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *singletontest.World) {
+		p := newSchema(t, totalTable)
+		time.Sleep(time.Until(firstTick))
+		wantError(t, w.Deliver(spec, func(process *singletontest.Process) singleton.Work {
+			p.Configure = func(config *pgxpool.Config) { config.ConnConfig.DialFunc = process.Dial }
+			return p.handler(addPages(3, nil))
+		}, singletontest.At(firstTick)).Err, "")
+
+		var points strings.Builder
+		for _, r := range w.Requests() {
+			points.WriteString(r.Target + "; ")
+		}
+		if want := strings.Repeat(addOne+"; commit; ", 3); !strings.Contains(points.String(), want) {
+			t.Errorf("got the fault points %q, want them to include %q", points.String(), want)
+		}
+	})
+}
+
 func TestPostgresPagesRequests(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *singletontest.World) {
 		p := newSchema(t, totalTable)
 		wantError(t, p.deliver(w, 0, addPages(1, nil)).Err, "") // creates the progress table
 		requests := p.countRequests()
 
-		// A page begins, runs its own statement, stores the cursor, and commits.
-		const perRun, perPage = 31, 4
-		for tick, pages := range []int{1, 11} {
+		// A page begins, runs its own statement, and stores the cursor with its commit.
+		const perRun, perPage = 21, 3
+		for tick, pages := range []int{2, 12} {
 			wantError(t, p.deliver(w, 1+tick, addPages(pages, nil)).Err, "")
 			if got, want := requests.Swap(0), perRun+perPage*pages; got != int64(want) {
 				t.Errorf("%d pages took %d requests, want %d", pages, got, want)
@@ -204,10 +263,7 @@ func TestPostgresPagesNamesPoolAfterTimeout(t *testing.T) {
 		once         func(pageScope) error
 		want, absent string
 	}{
-		"statement": {want: quoted, absent: "smaller pages", once: func(s pageScope) error {
-			_, err := s.db.Exec(s.ctx, addOne)
-			return err
-		}},
+		"statement": {want: quoted, absent: "smaller pages", once: inPool(addOne)},
 		"batch": {want: quoted, absent: "smaller pages", once: func(s pageScope) error {
 			var b pgx.Batch
 			b.Queue(addOne)
