@@ -37,21 +37,41 @@ func TestPgxPages(t *testing.T) {
 		return after + 500, result.RowsAffected() > 0, err
 	}
 
-	newDatabase(t, 0, 0, "CREATE TABLE usage (id bigint PRIMARY KEY, charges int DEFAULT 0)").compare(comparison{
-		goal: goalPgxPages, what: fmt.Sprintf("%d rows in pages of 500", rows), limit: 1.1, rounds: 7,
-		table: "usage", rows: fmt.Sprintf("SELECT generate_series(1, %d)", rows), undone: "charges <> 1",
-		job: func(ctx context.Context, run *solotick.Run, db *pgxpool.Pool) error {
-			return postgres.Pages(ctx, run, db, page)
-		},
-		plain: func(ctx context.Context, db *pgxpool.Pool) (err error) {
-			for after, more := 0, true; more && err == nil; {
-				err = pgx.BeginFunc(ctx, db, func(tx pgx.Tx) (err error) {
-					after, more, err = page(ctx, tx, after)
-					return err
+	d := newDatabase(t, 0, 0, "CREATE TABLE usage (id bigint PRIMARY KEY, charges int DEFAULT 0); CREATE TABLE progress AS SELECT 0 AS after")
+	compare := func(what string, commit func(ctx context.Context, tx pgx.Tx, after int) error) {
+		d.compare(comparison{
+			goal: goalPgxPages, what: fmt.Sprintf("%d rows in pages of 500, %s", rows, what), limit: 1.1, rounds: 7,
+			table: "usage", rows: fmt.Sprintf("SELECT generate_series(1, %d)", rows), undone: "charges <> 1",
+			job: func(ctx context.Context, run *solotick.Run, db *pgxpool.Pool) error {
+				return postgres.Pages(ctx, run, db, page)
+			},
+			plain: func(ctx context.Context, db *pgxpool.Pool) error {
+				return db.AcquireFunc(ctx, func(conn *pgxpool.Conn) error {
+					for after, more := 0, true; more; {
+						tx, err := conn.Begin(ctx)
+						if err != nil {
+							return err
+						}
+						if after, more, err = page(ctx, tx, after); err != nil {
+							return err
+						}
+						if err := commit(ctx, tx, after); err != nil {
+							return err
+						}
+					}
+					return nil
 				})
-			}
-			return err
-		},
+			},
+		})
+	}
+
+	// Like Pages, both loops have three requests for each page.
+	compare("without a cursor", func(ctx context.Context, tx pgx.Tx, _ int) error { return tx.Commit(ctx) })
+	compare("with a cursor", func(ctx context.Context, tx pgx.Tx, after int) error {
+		var b pgx.Batch
+		b.Queue("UPDATE progress SET after = $1", after)
+		b.Queue("COMMIT")
+		return tx.SendBatch(ctx, &b).Close()
 	})
 }
 
