@@ -75,7 +75,6 @@ func (t *progressTable) findBlockingLock(ctx context.Context) (lock heldLock) {
 // explainTimeout names the cause in the error of a page that the server has ended. It advises smaller pages or a longer
 // lease only for a slow page, because a page that waits would then just hold its locks for longer.
 func (l *sqlLoop) explainTimeout(ctx context.Context, err error, took time.Duration) error {
-	const unblock = "find the transaction that holds it in pg_stat_activity, and end or shorten that transaction"
 	setting, limit := l.table.pageTimeouts.exceeded(err, took)
 	detour, detourTook := l.table.db.Detour()
 	lease := l.run.lease.Duration()
@@ -95,9 +94,9 @@ func (l *sqlLoop) explainTimeout(ctx context.Context, err error, took time.Durat
 		return fmt.Errorf("singleton: use tx instead of the pool for %q: the page timed out after it had waited %s for that statement, which may need a row that the page has locked: %s",
 			cut.Short(strings.Join(strings.Fields(detour), " "), 200), detourTook.Round(time.Millisecond), err.Error())
 	case setting == "lock_timeout":
-		return fmt.Errorf("singleton: a lock blocked the page: %w; %s", err, unblock)
+		return fmt.Errorf("singleton: a lock blocked the page: %w; %s", err, sqldriver.LockAdvice)
 	case lock.table != "":
-		return fmt.Errorf("singleton: a lock on %s probably blocked the page: %w; %s", lock.table, err, unblock)
+		return fmt.Errorf("singleton: a lock on %s probably blocked the page: %w; %s", lock.table, err, sqldriver.LockAdvice)
 	case took < lease:
 		return fmt.Errorf("%w; the page took %s, and the role or database limits %s to %s: use smaller pages, or start each page with SET LOCAL %s = %d",
 			err, took.Round(time.Millisecond), setting, limit, setting, lease.Milliseconds())

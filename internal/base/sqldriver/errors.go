@@ -25,6 +25,9 @@ func ErrorField(err error, name string) string {
 	return value.FieldByName(name).String()
 }
 
+// LockAdvice is the remedy for a statement that has waited too long for a lock.
+const LockAdvice = "find the transaction that holds it in pg_stat_activity, and end or shorten that transaction"
+
 // rowSecurityAdvice names BYPASSRLS last, because a job that selects a tenant through its policy would then change
 // every tenant's rows.
 const rowSecurityAdvice = "if the policies select the job's rows, as for a tenant, start each page or transaction with SET LOCAL row_security = on. " +
