@@ -15,14 +15,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/repo/workdir"
 )
 
 // checkout copies the working tree to a temporary directory, without build output. It links to
 // node_modules instead of copying the CDK CLI.
-func checkout(t *testing.T) string {
+func checkout(t *testing.T, name string) string {
 	t.Helper()
 	const root = ".."
-	dir := t.TempDir()
+	dir := workdir.Empty(t, name)
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -114,7 +116,7 @@ func differences(a, b map[string]string) (names []string) {
 // The cloud assembly must be identical wherever the repository is checked out. A change to the
 // library must change the code of every function.
 func TestAssemblyDependsOnlyOnSource(t *testing.T) {
-	here, there := checkout(t), checkout(t)
+	here, there := checkout(t, "assembly-here"), checkout(t, "assembly-there")
 	for _, dir := range []string{here, there} {
 		build(t, dir, "synth")
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/solotick/solotick/internal/repo/workdir"
 )
 
 // freshClone copies the files that a clone would have, with any uncommitted changes.
@@ -20,7 +22,7 @@ func freshClone(t *testing.T) repository {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := repository{T: t, dir: t.TempDir()}
+	r := repository{T: t, dir: workdir.Empty(t, "browser")}
 	for name := range strings.SplitSeq(string(names), "\x00") {
 		if text, err := os.ReadFile(filepath.Join("../..", name)); err == nil { // a file may be deleted, or a link to a directory
 			r.save(name, string(text))
