@@ -121,8 +121,16 @@ func (r Report) fillSkipEntry(e Entry) Entry {
 // Delisted reports whether a retry has found none of a tick's skipped items in the job's list. Another retry would
 // have the same result.
 func Delisted(items []events.SkippedItem) bool {
-	mayBeListed := func(item events.SkippedItem) bool { return item.Reason != itemloop.NotListed }
-	return len(items) > 0 && !slices.ContainsFunc(items, mayBeListed)
+	return len(items) > 0 && countDelisted(items) == len(items)
+}
+
+func countDelisted(items []events.SkippedItem) (n int) {
+	for _, item := range items {
+		if item.Reason == itemloop.NotListed {
+			n++
+		}
+	}
+	return n
 }
 
 // CopiedSkips returns the ledger's copy of a completed tick's skipped items, even if the tick is closed. The entry has

@@ -82,19 +82,48 @@ func withoutTick(report, tick string) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestRetryIsAdvisedWhileOneSkippedItemIsListed(t *testing.T) {
-	withPagedJob(t, func(j pagedJob) {
-		j.tick(skipping("ann", "bob"))
+// A closure applies to a whole tick, so it must wait for the tick's other item.
+func TestAdviceForRemovedItemEndsAfterOtherItem(t *testing.T) {
+	const order = "would hide the others"
 
-		j.f.Work = skipping("bob")
-		for _, report := range []string{j.Want(exitFailed, "run export --skipped --yes --tick 03:00").String(), j.Shell("why export").String()} {
-			wantPresent(j.Installation, report, "--skipped")
-			wantAbsent(j.Installation, report, "--close")
-		}
+	for name, c := range map[string]struct {
+		ticks int
+		fixed singleton.Work
+	}{
+		"other item is corrected": {1, listing(nil, "bob")},
+		"other item is removed":   {1, listing(nil)},
+		"many ticks":              {3, listing(nil, "bob")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPagedJob(t, func(j pagedJob) {
+				for range c.ticks {
+					j.tick(skipping("ann", "bob"))
+				}
+				why := j.Shell("why export").Stdout
+				wantAbsent(j.Installation, why, order)
 
-		j.f.Work = listing(nil, "bob")
-		retry := j.wantOnlyClose(j.Want(exitFailed, "run export --skipped --yes --tick 03:00").String())
-		runAdvice(j.Installation, retry, "--close")
-		j.Want(exitOK, "status export --check")
-	})
+				j.f.Work = skipping("bob")
+				retry := j.followFailingRetry(why)
+				for _, report := range []string{retry, j.Shell("why export").Stdout, j.Shell("status export").Stdout} {
+					wantPresent(j.Installation, report, order, "--skipped")
+					if c.ticks == 1 {
+						wantAbsent(j.Installation, report, "--close")
+					}
+				}
+
+				j.f.Work = c.fixed
+				runAdvice(j.Installation, j.wantOnlyClose(j.followFailingRetry(retry)), "--close")
+				if c.ticks > 1 { // the earlier ticks have skipped the other item too
+					runAdvice(j.Installation, j.Want(exitOK, "why export", `"bob"`).Stdout, "--close")
+				}
+				j.Want(exitOK, "status export --check")
+			})
+		})
+	}
+}
+
+// followFailingRetry runs the retry that a report prints, and returns its output. The retry must leave an item.
+func (j pagedJob) followFailingRetry(report string) string {
+	j.Helper()
+	return j.Want(exitFailed, (&mover{Installation: j.Installation}).commandIn(report, "--skipped")+" --yes").String()
 }
