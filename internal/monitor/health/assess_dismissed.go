@@ -35,8 +35,9 @@ func (r Report) withEarlierFailure() Report {
 		return r
 	}
 
-	// The history is unreadable or lacks events, so any tick that was due may have failed.
-	if tick := r.unclosedTickDueBy(last.Started); !tick.IsZero() {
+	// The history is unreadable or lacks events, so any tick that was due may have failed. Under a policy that skips,
+	// such a tick is expected instead, as in [Report.rangesOf].
+	if tick := r.unclosedTickDueBy(last.Started); !tick.IsZero() && !policySkips(r.job) {
 		last.Tick = tick
 		r.failedRun = &last
 		r.Failure = "tick " + formatTime(tick) + " is not completed, and " + lastFailure
