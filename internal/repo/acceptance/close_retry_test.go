@@ -1,10 +1,15 @@
 package acceptance
 
 import (
+	"context"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/accounttest"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 const closeOlder = closeExport + "02:21"
@@ -50,6 +55,11 @@ func TestDismissingRetriedTickKeepsOtherFailures(t *testing.T) {
 			p.Want(exitOK, "progress export --skip --tick 2000-01-03T02:21:07Z --reason test")
 			wantFailing(p)
 		}},
+		{name: "close with a policy that skips", function: simulation.Function{Schedule: everyMinute.Schedule, Spec: `{"policy":"skip_when_alive"}`}, run: func(p *pager) {
+			untilRetryOfOlderTick(p)
+			p.Want(exitOK, closeOlder)
+			wantFailing(p)
+		}},
 		{name: "close without a history", function: everyMinute, run: func(p *pager) {
 			p.Edit(func() { p.Copies = simulation.LoseEvents })
 			untilRetryOfOlderTick(p)
@@ -67,6 +77,8 @@ func TestDismissingRetriedTickKeepsOtherFailures(t *testing.T) {
 }
 
 func TestClosingOnlyFailedTickPagesNoHealthyJob(t *testing.T) {
+	skipsOverlap := simulation.Function{Schedule: everyTenMinutes, Spec: `{"policy":"skip_when_alive"}`, Timeout: 15 * time.Minute}
+
 	runPagerCases(t, []pagerCase{
 		{name: "during its retries", run: func(p *pager) {
 			p.f.Fails = true
@@ -102,6 +114,18 @@ func TestClosingOnlyFailedTickPagesNoHealthyJob(t *testing.T) {
 			p.Want(exitOK, closeExport+"02:00")
 			p.expect(115)
 		}},
+		{name: "tick that the policy dropped, without a history", function: skipsOverlap, run: func(p *pager) {
+			p.Edit(func() { p.Copies = simulation.LoseEvents })
+			p.f.Takes = 11 * time.Minute
+			p.Until(nightMinute(15))
+			p.f.Takes = 0
+			p.f.Fails = true
+			p.Until(nightMinute(34))
+			p.f.Fails = false
+
+			p.Want(exitOK, closeExport+"02:30")
+			p.wantHealth("healthy")
+		}},
 		{name: "rerun before a late delivery", run: func(p *pager) {
 			p.Until(nightMinute(60).Add(time.Second))
 			p.f.Fails = true
@@ -112,4 +136,67 @@ func TestClosingOnlyFailedTickPagesNoHealthyJob(t *testing.T) {
 			p.expect(130)
 		}},
 	})
+}
+
+func TestCloseWarnsOfRetryOnlyBeforeLastAttempt(t *testing.T) {
+	// wantWarning previews a closure at a number of seconds after 03:00.
+	wantWarning := func(p *pager, second int, ticks string, want bool) {
+		p.Helper()
+		p.Until(nightMinute(60).Add(time.Duration(second) * time.Second))
+		p.Answers = "n\n"
+		out := p.Want(exitFailed, "progress export --close --reason test --tick "+ticks, "will no longer list").String()
+		if got := strings.Contains(out, "may still retry"); got != want {
+			p.Errorf("the closure warns of a retry: %t, want %t:\n%s", got, want, out)
+		}
+	}
+	retriedTwice := func(p *pager, ticks string) {
+		p.Helper()
+		wantWarning(p, 150, ticks, true)
+		wantWarning(p, 240, ticks, false)
+	}
+
+	runPagerCases(t, []pagerCase{
+		{name: "first tick of solotick up", function: simulation.Function{Schedule: simulation.Nightly}, run: func(p *pager) {
+			p.f.Fails = true
+			p.Until(nightMinute(60))
+			found := p.Job("export").Found
+			event, err := found.Function.Config.Payload(found.Trigger.Source, events.Tick{Time: time.Now(), Source: events.KindManual})
+			p.Must(err)
+			p.Send("export", event, 0)
+			retriedTwice(p, "2000-01-03T03:00:00Z")
+		}},
+		{name: "range", run: func(p *pager) {
+			p.f.Fails = true
+			retriedTwice(p, "02:30..03:00")
+		}},
+		{name: "crashes", run: func(p *pager) {
+			p.f.Work = func(context.Context, *singleton.Run) error { return simulation.ErrKilled }
+			wantWarning(p, 50, "03:00", true)
+			wantWarning(p, 300, "03:00", false)
+		}},
+		{name: "function without retries", run: func(p *pager) {
+			p.Account.Edit(func() {
+				p.Account.Functions["export"]["EventInvokeConfig"] = accounttest.Object{"MaximumRetryAttempts": 0}
+			})
+			p.f.Fails = true
+			wantWarning(p, 30, "03:00", false)
+		}},
+	})
+}
+
+// A rule's tick has a second, which its due time lacks. The job fails every minute, so the newest tick has retries left.
+func TestPrintedClosureOfDueTimeClosesItsTick(t *testing.T) {
+	runPagerCases(t, []pagerCase{{name: "rule", function: simulation.Function{Schedule: simulation.EveryMinute}, run: func(p *pager) {
+		p.Until(nightMinute(20).Add(30 * time.Second))
+		p.f.Fails = true
+		p.Until(nightMinute(24).Add(30 * time.Second))
+
+		why := p.Want(exitFailed, "why export", "Lambda will retry", "4 ticks are not completed")
+		command := (&mover{Installation: p.Installation}).commandIn(why.Stdout, "--close", ":00Z")
+		runAdvice(p.Installation, command, "--close")
+
+		tick := command[strings.Index(command, "2000-"):strings.Index(command, ":00Z")]
+		p.Want(exitOK, closeExport+tick+":07Z --yes", "nothing to close")
+		p.wantHealth("failing")
+	}}})
 }
