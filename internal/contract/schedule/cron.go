@@ -42,15 +42,16 @@ func newCron(text string, location *time.Location) (expression, error) {
 func (c cron) next(t time.Time) time.Time {
 	from := wallTime(t, c.location).Truncate(time.Minute) // skip earlier wall-clock times
 	for date := range c.dates(from) {
+		passed := from.Sub(date) // negative after the first day
 		for _, hour := range c.hours {
-			if date.Add(timeOfDay(hour, 59)).Before(from) {
+			if timeOfDay(hour, 59) < passed {
 				continue
 			}
 			for _, minute := range c.minutes {
-				wall := date.Add(timeOfDay(hour, minute))
-				if wall.Before(from) {
+				if timeOfDay(hour, minute) < passed {
 					continue
 				}
+				wall := date.Add(timeOfDay(hour, minute))
 				if at, exists := firstAt(wall, c.location); exists && at.After(t) {
 					return at
 				}
@@ -92,9 +93,10 @@ func (c cron) streak(due time.Time, step time.Duration) (n int) {
 func (c cron) dates(from time.Time) iter.Seq[time.Time] {
 	fromYear, fromMonth, fromDay := from.Date()
 	return func(yield func(time.Time) bool) {
-		for _, year := range c.years {
-			if year < fromYear || year > fromYear+maxYears {
-				continue
+		firstYear, _ := slices.BinarySearch(c.years, fromYear)
+		for _, year := range c.years[firstYear:] {
+			if year > fromYear+maxYears {
+				return
 			}
 			for _, m := range c.months {
 				begin := 1
@@ -130,6 +132,10 @@ func wallTime(t time.Time, location *time.Location) time.Time {
 
 // offset returns the location's UTC offset at t.
 func offset(t time.Time, location *time.Location) time.Duration {
+	if location == time.UTC { // the usual zone needs no search
+		return 0
+	}
+
 	_, seconds := t.In(location).Zone()
 	return time.Duration(seconds) * time.Second
 }

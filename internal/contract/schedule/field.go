@@ -89,8 +89,9 @@ func (f field) item(text string) ([]int, error) {
 		last += size
 	}
 
-	var all []int
-	for v := first; v <= last; v += max(step, 1) {
+	step = max(step, 1)
+	all := make([]int, 0, (last-first)/step+1)
+	for v := first; v <= last; v += step {
 		if v > f.max && !f.unbounded {
 			all = append(all, v-size)
 		} else {
