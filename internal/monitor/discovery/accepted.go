@@ -43,7 +43,7 @@ func acceptedProblem(names ...string) Problem {
 }
 
 func (f *Function) accepts(t Trigger) bool {
-	return slices.Contains(f.accepted, t.Name()) && !f.takesLock(t)
+	return slices.Contains(f.accepted, t.Name()) && !t.takesLock()
 }
 
 // acceptAlias replaces the problem of an alias or version without solotick, if all its triggers are accepted. It returns

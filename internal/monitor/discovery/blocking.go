@@ -168,8 +168,7 @@ func (j AdoptedJob) eventsWarning() string {
 		return ""
 	}
 	for _, t := range f.Triggers {
-		event, constantTime := f.Config.Predict(t.Source)
-		runsUnlocked := !t.Disabled && event.Guarantee == trigger.Unlocked && !constantTime
+		runsUnlocked := !t.Disabled && !t.takesLock() && !t.constantTime
 		if !j.hasTrigger() && runsUnlocked {
 			return "meanwhile, " + t.Name() + " runs the handler without the lock"
 		}

@@ -77,6 +77,11 @@ type Trigger struct {
 
 	target    string // function ARN, with any qualifier
 	encrypted bool   // the schedule cannot be decrypted, so only ARN, Disabled and target are set
+
+	// These fields hold the results of [trigger.Config.Predict], which are too expensive to compute in every check.
+	// They are set for the elements of [Function.Triggers].
+	event        trigger.Event
+	constantTime bool
 }
 
 // Target returns the name to pass to Lambda's Invoke: NAME or NAME:QUALIFIER.

@@ -49,10 +49,8 @@ func Jobs(functions []*Function) []AdoptedJob {
 	set := jobSet{index: map[string]int{}, count: map[string]int{}, locks: map[string][]string{}}
 	for _, f := range functions {
 		for _, t := range f.Triggers {
-			event, _ := f.Config.Predict(t.Source)
-			takesLock := event.Guarantee != trigger.Unlocked
-			if f.Adopted && takesLock && !f.hasAfter() {
-				set.add(newJob(f, t, event))
+			if f.Adopted && t.takesLock() && !f.hasAfter() {
+				set.add(newJob(f, t))
 			}
 		}
 	}
@@ -61,7 +59,7 @@ func Jobs(functions []*Function) []AdoptedJob {
 	for _, f := range functions {
 		hasNoJob := set.count[f.Name] == 0 // the count includes the function's aliases and versions
 		if f.Adopted && hasNoJob {
-			set.add(newJob(f, Trigger{}, trigger.Event{}))
+			set.add(newJob(f, Trigger{}))
 		}
 	}
 
@@ -140,8 +138,8 @@ func (s *jobSet) shortenNames() {
 // newJob returns the job for a trigger's event, with its full name. A job without After gets the
 // trigger's schedule, or no schedule if that is invalid. A job with After keeps the schedule in its
 // settings, unless it has inherited one from several upstream jobs; see [resolveAfter].
-func newJob(f *Function, t Trigger, event trigger.Event) AdoptedJob {
-	lock, validName := f.checkedLock(event.Trigger)
+func newJob(f *Function, t Trigger) AdoptedJob {
+	lock, validName := f.checkedLock(t.event.Trigger)
 	spec, _ := f.settings() // AdoptedJob.Problem reports the error
 	spec.Name = lock
 	spec.Timeout = f.Timeout
@@ -163,7 +161,7 @@ func newJob(f *Function, t Trigger, event trigger.Event) AdoptedJob {
 		spec.Schedule = ""
 		spec.TimeZone = ""
 	}
-	j := AdoptedJob{Spec: spec, Function: f, Trigger: t, Guarantee: event.Guarantee, badName: !validName}
+	j := AdoptedJob{Spec: spec, Function: f, Trigger: t, Guarantee: t.event.Guarantee, badName: !validName}
 	j.Name = j.fullName()
 	return j
 }
@@ -222,14 +220,14 @@ func Bypassing(functions []*Function, name, lock, triggerName string) (Trigger, 
 			if f.Name != FunctionName(name) || t.Disabled || f.Config.CallsStart() {
 				continue
 			}
-			stillTakesLock := f.Adopted && f.takesLock(t)
+			stillTakesLock := f.Adopted && t.takesLock()
 			if stillTakesLock {
 				continue
 			}
 
 			// The trigger runs without a lock. It belonged to the job if it started the function's only job, if
 			// the job was named after the trigger, or if the trigger's input leads to the job's lock.
-			unrelated := triggerName != "" && t.Name() != triggerName && !f.takesLock(t) // such as a warm-up rule
+			unrelated := triggerName != "" && t.Name() != triggerName && !t.takesLock() // such as a warm-up rule
 			startedOnlyJob := name == f.Name && !unrelated
 			if startedOnlyJob || name == f.triggerJobName(t) || f.wouldLock(t, lock) {
 				return t, true
@@ -243,17 +241,14 @@ func Bypassing(functions []*Function, name, lock, triggerName string) (Trigger, 
 // trigger can be a warm-up rule, or a replacement that does the job's work.
 func FiresUnlocked(functions []*Function, name string) bool {
 	return slices.ContainsFunc(functions, func(f *Function) bool {
-		fires := func(t Trigger) bool { return !t.Disabled && !f.takesLock(t) }
+		fires := func(t Trigger) bool { return !t.Disabled && !t.takesLock() }
 		return f.Name == FunctionName(name) && !f.Config.CallsStart() && slices.ContainsFunc(f.Triggers, fires)
 	})
 }
 
 // takesLock reports whether the function's settings put a trigger's events under a lock. It does not check that
 // the function is adopted, or that the trigger is enabled.
-func (f *Function) takesLock(t Trigger) bool {
-	event, _ := f.Config.Predict(t.Source)
-	return event.Guarantee != trigger.Unlocked
-}
+func (t Trigger) takesLock() bool { return t.event.Guarantee != trigger.Unlocked }
 
 // wouldLock reports whether a trigger would take the lock if [trigger.InputsVariable] listed its input.
 func (f *Function) wouldLock(t Trigger, lock string) bool {

@@ -16,8 +16,7 @@ func (f *Function) continuationProblem(t Trigger) (string, bool) {
 		return f.escapedTick(t, "lacks the tick that finishWithin requires"), true
 	}
 
-	event, _ := f.Config.Predict(t.Source)
-	hasTick := event.Guarantee == trigger.OncePerTick
+	hasTick := t.event.Guarantee == trigger.OncePerTick
 	if hasTick { // the error has another cause
 		return t.Name() + ": " + err.Error(), true
 	}

@@ -39,7 +39,7 @@ func Loss(functions []*Function, name, triggerName string) (reason string, bypas
 		}
 		// The trigger has not been deleted if it only cannot be decrypted, or if it takes another lock.
 		unreadable := slices.ContainsFunc(f.encrypted, matches)
-		takesAnotherLock := func(t Trigger) bool { return t.Name() == triggerName && !t.Disabled && f.takesLock(t) }
+		takesAnotherLock := func(t Trigger) bool { return t.Name() == triggerName && !t.Disabled && t.takesLock() }
 		if unreadable || slices.ContainsFunc(f.Triggers, takesAnotherLock) {
 			return "", false
 		}

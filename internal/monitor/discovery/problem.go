@@ -67,18 +67,17 @@ func (f *Function) Problems() []Problem {
 // no lock or whose tick is escaped, a lock name that is too long, an input whose tick is ignored, and a schedule
 // that cannot be parsed.
 func (f *Function) triggerProblems(t Trigger) (problems []Problem) {
-	event, constantTime := f.Config.Predict(t.Source)
 	if f.accepts(t) {
 		problems = append(problems, acceptedProblem(t.Name()))
 	} else if text, found := f.continuationProblem(t); found {
 		problems = append(problems, Problem{Code: "input", Text: text, Warning: t.Disabled})
-	} else if event.Guarantee == trigger.Unlocked {
-		problems = append(problems, f.unlockedInput(t, constantTime))
+	} else if !t.takesLock() {
+		problems = append(problems, f.unlockedInput(t))
 	} else if t.EscapesTick() { // the input takes a lock only because it is listed
 		text := f.escapedTick(t, "lets a duplicate delivery run again")
 		problems = append(problems, Problem{Code: "input", Text: text, Warning: true})
 	}
-	_, validName := f.checkedLock(event.Trigger)
+	_, validName := f.checkedLock(t.event.Trigger)
 	alreadyReported := slices.Contains(f.badVariables, trigger.NameVariable)
 	if !validName && !alreadyReported { // the name is valid alone, so the suffix makes it too long
 		text := fmt.Sprintf("%s is too long: with the suffix for %s, the lock's name exceeds %d bytes", trigger.NameVariable, t.Name(), job.MaxName)
@@ -109,15 +108,15 @@ func ignoredTick(t Trigger) Problem {
 // unlockedInput returns the problem of a trigger whose input takes no lock, or has the same time in every event
 // (constantTime). It is only a warning if the trigger is disabled, or if the function's variables are unreadable
 // and so may list the input.
-func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
+func (f *Function) unlockedInput(t Trigger) Problem {
 	risk := "bypasses the lock, even during a pause"
 	if f.Config.CallsStart() {
 		risk = "is rejected by solotick.Start"
 	}
-	if constantTime {
+	if t.constantTime {
 		risk = "has a constant time, so it runs only once"
 	}
-	text := fmt.Sprintf("the input of %s %s: %s", t.Name(), risk, inputRemedy(t, constantTime))
+	text := fmt.Sprintf("the input of %s %s: %s", t.Name(), risk, inputRemedy(t))
 	if t.EscapesTick() {
 		text = f.escapedTick(t, risk)
 	}
@@ -127,11 +126,11 @@ func (f *Function) unlockedInput(t Trigger, constantTime bool) Problem {
 }
 
 // inputRemedy says how to make a trigger's input take a lock.
-func inputRemedy(t Trigger, constantTime bool) string {
-	if constantTime && t.Scheduler() {
+func inputRemedy(t Trigger) string {
+	if t.constantTime && t.Scheduler() {
 		return "replace that time with <aws.scheduler.scheduled-time>"
 	}
-	if constantTime {
+	if t.constantTime {
 		return "replace that time with the event's $.time, by using an input transformer"
 	}
 	if field := t.VaryingField(); field != "" {

@@ -177,6 +177,7 @@ func (f *Function) setTriggers(triggers []Trigger) {
 			f.encrypted = append(f.encrypted, t.Name())
 			f.warn("schedule", "cannot read "+t.Name()+", so commands and alerts ignore it: allow kms:Decrypt on its key")
 		} else {
+			t.event, t.constantTime = f.Config.Predict(t.Source)
 			f.Triggers = append(f.Triggers, t)
 		}
 	}

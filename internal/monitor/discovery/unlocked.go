@@ -56,7 +56,7 @@ func (f *Function) unlockedTriggers() (all []UnlockedTrigger) {
 	}
 
 	for _, t := range f.Triggers {
-		if !t.Disabled && !f.takesLock(t) {
+		if !t.Disabled && !t.takesLock() {
 			all = append(all, f.explainUnlocked(t))
 		}
 	}
@@ -75,8 +75,7 @@ func (f *Function) explainUnlocked(t Trigger) UnlockedTrigger {
 		return UnlockedTrigger{Name: t.Name(), Problem: text}
 	}
 
-	_, constantTime := f.Config.Predict(t.Source)
-	return UnlockedTrigger{Name: t.Name(), Problem: f.unlockedInput(t, constantTime).Text}
+	return UnlockedTrigger{Name: t.Name(), Problem: f.unlockedInput(t).Text}
 }
 
 // Names returns the names of the triggers, sorted and each once.
