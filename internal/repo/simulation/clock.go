@@ -47,10 +47,8 @@ func (c Cadence) period(idle time.Duration) time.Duration {
 func (s *Installation) runClock() {
 	times := dueTimes{}
 	for minute := time.Now().UTC().Truncate(time.Minute).Add(time.Minute); wait.For(s.ctx, time.Until(minute)); minute = minute.Add(time.Minute) {
-		for _, t := range s.withDeleted(s.triggers()) {
-			if times.isDue(t, minute) {
-				s.onDue(t, minute)
-			}
+		for _, t := range s.dueTriggers(times, minute) {
+			s.onDue(t, minute)
 		}
 		s.mu.Lock()
 		period := cmp.Or(s.CheckEvery, s.Checks.period(minute.Sub(s.lastActive)))

@@ -43,7 +43,8 @@ func (s *Installation) withDeleted(all []timer) []timer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range s.functions {
-		targets := func(t timer) bool { return t.target == f.Name || t.target == f.Target() }
+		qualified := f.Target()
+		targets := func(t timer) bool { return t.target == f.Name || t.target == qualified }
 		if f.Schedule != "" && !slices.ContainsFunc(all, targets) {
 			all = append(all, timer{target: f.Name, expression: f.Schedule})
 		}
@@ -55,14 +56,18 @@ func newTimer(resource, target accounttest.Object) timer {
 	t := timer{
 		Source: trigger.Source{ARN: text(resource["Arn"]), Input: text(target["Input"])},
 		name:   text(resource["Name"]), target: strings.TrimPrefix(text(target["Arn"]), accounttest.FunctionARN),
-		expression: text(resource["ScheduleExpression"]), zone: text(resource["ScheduleExpressionTimezone"]),
 		enabled: resource["State"] == "ENABLED" && withinDates(resource),
 	}
+	t.expression, t.zone = scheduleOf(resource)
 	if transformer, ok := target["InputTransformer"].(accounttest.Object); ok {
 		t.Input = text(transformer["InputTemplate"])
 		t.Paths = stringMap(transformer["InputPathsMap"])
 	}
 	return t
+}
+
+func scheduleOf(resource accounttest.Object) (expression, zone string) {
+	return text(resource["ScheduleExpression"]), text(resource["ScheduleExpressionTimezone"])
 }
 
 // withinDates reads a schedule's StartDate and EndDate, which are int64 Unix times.
@@ -96,12 +101,43 @@ func nextDue(expression, zone string, after time.Time) time.Time {
 // dueTimes caches the next due time of each expression and time zone.
 type dueTimes map[[2]string]time.Time
 
-func (d dueTimes) isDue(t timer, minute time.Time) bool {
-	key := [2]string{t.expression, t.zone}
-	if d[key].Before(minute) {
-		d[key] = nextDue(t.expression, t.zone, minute.Add(-time.Second))
+func (d dueTimes) isDue(expression, zone string, minute time.Time) bool {
+	key := [2]string{expression, zone}
+	due := d[key]
+	if due.Before(minute) {
+		due = nextDue(expression, zone, minute.Add(-time.Second))
+		d[key] = due
 	}
-	return d[key].Equal(minute)
+	return due.Equal(minute)
+}
+
+// dueTriggers returns the triggers that are due in a minute, including disabled and deleted triggers.
+func (s *Installation) dueTriggers(times dueTimes, minute time.Time) []timer {
+	if !s.anyDue(times, minute) { // true of most minutes, and much cheaper than listing the triggers
+		return nil
+	}
+
+	notDue := func(t timer) bool { return !times.isDue(t.expression, t.zone, minute) }
+	return slices.DeleteFunc(s.withDeleted(s.triggers()), notDue)
+}
+
+// anyDue reports whether the expression of any rule, schedule or function is due in a minute.
+func (s *Installation) anyDue(times dueTimes, minute time.Time) (found bool) {
+	s.Account.Edit(func() {
+		for _, resources := range []map[string]accounttest.Object{s.Account.Rules, s.Account.Schedules} {
+			for _, resource := range resources {
+				expression, zone := scheduleOf(resource)
+				found = found || times.isDue(expression, zone, minute)
+			}
+		}
+	})
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.functions {
+		found = found || (f.Schedule != "" && times.isDue(f.Schedule, "", minute))
+	}
+	return found
 }
 
 // NextDue returns a function's first due time after a time. A job with after has the due times of its
