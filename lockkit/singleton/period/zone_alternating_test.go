@@ -58,6 +58,27 @@ func TestAlternatingCalendarsMayOmitWeekends(t *testing.T) {
 	})
 }
 
+// Only New York's calendar runs on the weekend, and Tokyo's calendar did not precede it.
+func TestThreeCalendarsMayOmitWeekends(t *testing.T) {
+	withZoneJob(t, func(j *zoneJob) {
+		west, east, berlin := reportIn(newYork), reportIn(tokyo), reportIn("Europe/Berlin")
+		for day := 1; day <= 5; day++ {
+			j.must(j.deliver(westTick(day), west.each))
+			if day != 2 && day != 3 {
+				j.must(j.deliver(eastTick(day), east.each))
+				j.must(j.deliver(events.Tick{Time: hour(24*day - 1)}, berlin.each))
+			}
+		}
+
+		j.wantEachDayOnce(west, 4)
+		for _, r := range []*report{east, berlin} {
+			if want := []string{"2030-03-01", "2030-03-04", "2030-03-05"}; !slices.Equal(r.keys, want) {
+				j.T.Errorf("got %v for %s, want %v", r.keys, r.TimeZone, want)
+			}
+		}
+	})
+}
+
 // alternate runs New York's tick and then Tokyo's tick on a range of days, which must succeed.
 func (j *zoneJob) alternate(first, last int, west, east *report) {
 	j.T.Helper()

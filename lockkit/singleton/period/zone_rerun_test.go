@@ -2,13 +2,17 @@ package period_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/runner/control"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/period"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
@@ -56,6 +60,28 @@ func TestRerunAfterNewZoneGivesEachDayOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The skipped day ended before the interval of its tick.
+func TestSkippedFirstDayOfNewZoneCanBeRetried(t *testing.T) {
+	withZoneJob(t, func(j *zoneJob) {
+		r := reportIn(newYork)
+		j.nights(2, 5, r.each)
+		r.changeZone(auckland)
+		j.nights(6, 6, func(ctx context.Context, run *singleton.Run) error {
+			return r.Each(ctx, run, func(context.Context, period.Period) error { return singleton.Skip(errors.New("no rates")) })
+		})
+
+		const id = itemloop.RetryPrefix + "1"
+		controls := control.New(j.Process().Locks())
+		seen, err := controls.Look(j.T.Context(), j.name)
+		j.must(err)
+		j.must(controls.SelectSkipped(j.T.Context(), seen, id, seen.Skipped))
+		j.must(j.deliver(events.Tick{Time: hour(night(6)), Force: true, Rerun: id}, r.each))
+		j.nights(7, 7, r.each)
+
+		j.wantEachDayOnce(r, 6)
+	})
 }
 
 // splitJob is a long job whose handlers can each have a calendar.
