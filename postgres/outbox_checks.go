@@ -79,15 +79,7 @@ func (o Outbox[T]) queueNeverDue(b *pgx.Batch, tick time.Time, id *string) {
 	// crash test would quote as the handler's mistake.
 	args := pgx.NamedArgs{"tick": tick.UTC(), "now": now, "clock": now}
 	const condition = "p.due IS NULL OR p.due = '-infinity' OR p.due > @tick AND p.due IN ('now'::text::timestamptz, @clock::timestamptz, @clock::timestamptz AT TIME ZONE 'UTC')"
-	const columns = "coalesce(min(p.id::text), ''), min(p.id::text) FILTER (WHERE p.due = '-infinity')"
-
-	b.Queue(o.query(columns, condition), args).QueryRow(func(r pgx.Row) error {
-		var infiniteID *string // Go has no such time
-		if err := r.Scan(id, &infiniteID); err != nil || infiniteID == nil {
-			return err
-		}
-		return fmt.Errorf("postgres: row %q is due at -infinity: give it a real time, or omit it from Pending with isfinite", *infiniteID)
-	})
+	b.Queue(o.query("coalesce(min(p.id::text), '')", condition), args).QueryRow(func(r pgx.Row) error { return r.Scan(id) })
 }
 
 // queueOldRows keeps a new job from sending the table's history. It reads the clock, because a manual tick from long ago
@@ -97,7 +89,7 @@ func (o Outbox[T]) queueOldRows(b *pgx.Batch, facts firstrun.Facts) {
 	backlog := min(max(spec.ExpectedInterval, time.Hour), 25*time.Hour)
 	limit := cmp.Or(facts.Start, time.Now().Add(-backlog))
 
-	b.Queue(o.query("count(*), min(p.due)", "p.due <= @due"), dueRow{Due: limit}.args()).QueryRow(func(r pgx.Row) error {
+	b.Queue(o.query("count(*), min(p.due)", isDue), dueRow{Due: limit}.args()).QueryRow(func(r pgx.Row) error {
 		var rows int
 		var oldest *time.Time
 		switch err := r.Scan(&rows, &oldest); {
