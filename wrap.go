@@ -58,8 +58,8 @@ import (
 // With the installation, the lock uses the function's own Region and role, even if the program
 // changes AWS_REGION or the access keys with [os.Setenv].
 //
-// Under the wrapper and `sam local`, Wrap takes no lock. If the CLI starts the executable to
-// read its settings, Wrap exits the process.
+// Under the wrapper and `sam local`, Wrap takes no lock, and cannot mask the errors of a handler from
+// [lambda.NewHandler]. If the CLI starts the executable to read its settings, Wrap exits the process.
 //
 // [guarantees page]: https://github.com/solotick/solotick/blob/main/docs/guarantees.md
 func Wrap(handler any, options ...lambda.Option) any {
@@ -78,7 +78,11 @@ func Wrap(handler any, options ...lambda.Option) any {
 	variables := adopt.Environment()
 	adopt.RestoreRole(variables)
 	if adopt.UnderWrapper(variables) || adopt.SAMLocal(variables) {
-		return middleware.Around(handler, passThrough, options)
+		handler = middleware.MapError(handler, errtext.MaskError)
+		if len(options) == 0 {
+			return handler
+		}
+		return lambda.NewHandlerWithOptions(handler, options...)
 	}
 
 	clock.AllowDebugger()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/base/errtext"
 	"github.com/solotick/solotick/internal/contract/describe"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/function/trigger"
@@ -209,6 +211,48 @@ func TestWrapTakesNoLockUnderWrapperOrSAM(t *testing.T) {
 			t.Errorf("%s: locks %q", variable, locks)
 		}
 	}
+}
+
+func TestWrapKeepsHandlerUnderWrapper(t *testing.T) {
+	name, value, _ := strings.Cut(underWrapper, "=")
+	t.Setenv(name, value)
+	errtext.AddSecret(fetchedSecret)
+
+	echo := func(event any) (any, error) { return event, nil }
+	useNumber := []golambda.Option{golambda.WithUseNumber(true)}
+	const large = "9007199254740993"
+
+	for name, c := range map[string]struct {
+		handler      any
+		inner, outer []golambda.Option
+		event, want  string
+	}{
+		"options of Wrap":  {handler: echo, inner: useNumber, event: large, want: large},
+		"options of Start": {handler: echo, outer: useNumber, event: large, want: large},
+		"empty event":      {handler: func() {}, want: "null"},
+		"reader":           {handler: func() (io.Reader, error) { return strings.NewReader("text"), nil }, event: "{}", want: "text"},
+		"secret":           {handler: func() (int, error) { return 0, errors.New(fetchedSecret) }, event: "{}", want: "***"},
+		"secret of Invoke": {handler: leakingInvoker{}, want: "***"},
+		"no function":      {handler: 1, want: "handler kind int is not func"},
+	} {
+		got, err := golambda.NewHandlerWithOptions(solotick.Wrap(c.handler, c.inner...), c.outer...).Invoke(t.Context(), []byte(c.event))
+		if err != nil {
+			got = []byte(err.Error())
+		}
+		if string(got) != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+
+	if built := golambda.NewHandler(echo); solotick.Wrap(built) != built {
+		t.Error("Wrap replaced a handler from NewHandler, so the runtime cannot use its context or stream its response")
+	}
+}
+
+type leakingInvoker struct{}
+
+func (leakingInvoker) Invoke(context.Context, []byte) ([]byte, error) {
+	return nil, errors.New(fetchedSecret)
 }
 
 func TestWrapEndsHandlerThatLosesLease(t *testing.T) {

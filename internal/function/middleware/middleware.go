@@ -40,6 +40,36 @@ func Around(handler any, serve Func, options []lambda.Option) any {
 	return configured
 }
 
+// MapError returns a handler that passes each error, or nil, through change. Unlike [Around], it keeps a function's
+// type, so Lambda still decodes the event. It returns a handler from [lambda.NewHandler] unchanged, because any other
+// type would lose that handler's context and streaming.
+func MapError(handler any, change func(error) error) any {
+	t := reflect.TypeOf(handler)
+	if t == reflect.TypeOf(lambda.NewHandler(nil)) {
+		return handler
+	}
+
+	if raw, ok := handler.(lambda.Handler); ok {
+		return rawHandler{raw, func(ctx context.Context, payload []byte, call Call) (any, error) {
+			response, err := call(ctx, payload)
+			return response, change(err)
+		}}
+	}
+
+	if !valid(handler) || t.NumOut() == 0 || t.Out(t.NumOut()-1) != reflect.TypeFor[error]() {
+		return handler
+	}
+	return reflect.MakeFunc(t, func(args []reflect.Value) []reflect.Value {
+		results := reflect.ValueOf(handler).Call(args)
+		last := len(results) - 1
+
+		err, _ := reflect.TypeAssert[error](results[last])
+		err = change(err)
+		results[last] = reflect.ValueOf(&err).Elem()
+		return results
+	}).Interface()
+}
+
 // rawHandler serves a handler that takes and returns bytes.
 type rawHandler struct {
 	handler lambda.Handler
