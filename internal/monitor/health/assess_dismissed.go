@@ -35,9 +35,8 @@ func (r Report) withEarlierFailure() Report {
 		return r
 	}
 
-	// The history is unreadable or lacks events, so any tick that was due may have failed. Under a policy that skips,
-	// such a tick is expected instead, as in [Report.rangesOf].
-	if tick := r.unclosedTickDueBy(last.Started); !tick.IsZero() && !policySkips(r.job) {
+	// The history is unreadable or lacks events, so any tick that was due may have failed.
+	if tick := r.unclosedTickDueBy(last.Started); !tick.IsZero() {
 		last.Tick = tick
 		r.failedRun = &last
 		r.Failure = "tick " + formatTime(tick) + " is not completed, and " + lastFailure
@@ -53,7 +52,8 @@ func (r Report) historyReaches(last control.Record) bool {
 	})
 }
 
-// unclosedTickDueBy returns the first due time that the job must complete, or zero if that time follows end.
+// unclosedTickDueBy returns the first due time that the job must complete. It returns zero if that time follows end,
+// or if the job's policy may have dropped the tick because the previous tick was still running.
 func (r Report) unclosedTickDueBy(end time.Time) time.Time {
 	watch, known := r.watch()
 	if !known {
@@ -61,7 +61,12 @@ func (r Report) unclosedTickDueBy(end time.Time) time.Time {
 	}
 
 	tick := r.firstUnclosed(excusingNothing(watch))
-	if tick.After(end) {
+	if tick.IsZero() || tick.After(end) {
+		return time.Time{}
+	}
+
+	previous := watch.Schedule.Before(tick)
+	if policySkips(r.job) && tick.Sub(previous) <= watch.Grace {
 		return time.Time{}
 	}
 	return tick

@@ -37,6 +37,13 @@ func TestDismissingRetriedTickKeepsOtherFailures(t *testing.T) {
 		p.Want(exitFailed, "status export --check")
 		wantAbsent(p.Installation, p.Shell("why export").Stdout, "Nothing to do.")
 	}
+	closeRerun := func(p *pager) {
+		p.f.Fails = true
+		p.Until(nightMinute(60).Add(30 * time.Second))
+		p.Want(exitFailed, "run export --tick 02:00 --force --yes")
+		p.Want(exitOK, closeExport+"02:00")
+		wantFailing(p)
+	}
 
 	runPagerCases(t, []pagerCase{
 		{name: "close", function: everyMinute, run: func(p *pager) {
@@ -66,12 +73,10 @@ func TestDismissingRetriedTickKeepsOtherFailures(t *testing.T) {
 			p.Want(exitOK, closeOlder)
 			wantFailing(p)
 		}},
-		{name: "rerun of a job that catches up", function: simulation.Function{Runtime: simulation.GoStart}, run: func(p *pager) {
-			p.f.Fails = true
-			p.Until(nightMinute(60).Add(30 * time.Second))
-			p.Want(exitFailed, "run export --tick 02:00 --force --yes")
-			p.Want(exitOK, closeExport+"02:00")
-			wantFailing(p)
+		{name: "rerun of a job that catches up", function: simulation.Function{Runtime: simulation.GoStart}, run: closeRerun},
+		{name: "rerun without a history, under a policy that skips", function: simulation.Function{Runtime: simulation.GoStart}, run: func(p *pager) {
+			p.Edit(func() { p.Copies = simulation.LoseEvents })
+			closeRerun(p)
 		}},
 	})
 }
