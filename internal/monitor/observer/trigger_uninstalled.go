@@ -74,7 +74,7 @@ func (o *Observer) lockEvidence(ctx context.Context, c *check, l lostJob) (lockE
 	switch {
 	case watch.Overdue(c.began):
 		return takesNoLock, nil
-	case lastRun.After(l.Since): // Modified is no proof, because an alias can move to an old version
+	case lastRun.After(instant.Latest(l.Since, target.Modified)): // an alias can move to a version with an old Modified
 		return stillLocks, nil
 	}
 	return awaitsTick, nil

@@ -67,6 +67,10 @@ func TestPausedJobPagesAfterLosingSolotick(t *testing.T) {
 func (p *pager) loseSpec() {
 	p.Want(exitOK, "pause export --reason maintenance")
 	p.expect(6)
+	p.deployWithoutSpec()
+}
+
+func (p *pager) deployWithoutSpec() {
 	p.Deploy(p.f)
 	p.Account.Edit(func() {
 		delete(simulation.Variables(p.Account.Functions["export"]), "SOLOTICK_SPEC")
@@ -107,6 +111,16 @@ func TestPausedGoFunctionWithoutSpecPagesUnlessItLocks(t *testing.T) {
 	} {
 		cases = append(cases, pagerCase{name + " locks", f, locks}, pagerCase{name + " bypasses", f, bypasses})
 	}
+
+	cases = append(cases, pagerCase{"code changes after a locked tick", simulation.Function{Runtime: simulation.GoWrap}, func(p *pager) {
+		p.Want(exitOK, "pause export --reason maintenance")
+		p.expect(55)
+		p.deployWithoutSpec()
+		p.expect(62)
+		p.f.Bypass = true
+		p.deployWithoutSpec()
+		p.expect(145, "trigger bypassed")
+	}})
 
 	// Without the variable, solotick.Start cannot take its lock, so no tick can show more.
 	runPagerCases(t, append(cases, pagerCase{"Start", simulation.Function{Runtime: simulation.GoStart}, func(p *pager) {
