@@ -60,73 +60,21 @@ func TestPausedJobPagesAfterLosingSolotick(t *testing.T) {
 			p.RollBackAlias(p.f)
 			p.expect(35, "trigger bypassed")
 		}},
+		{name: "Go function loses only its variable", function: simulation.Function{Runtime: simulation.GoWrap}, run: func(p *pager) {
+			p.Want(exitOK, "pause export --reason maintenance")
+			p.expect(6)
+			p.Account.Edit(func() {
+				config := p.Account.Functions["export"]
+				delete(simulation.Variables(config), "SOLOTICK_SPEC")
+				config["LastModified"] = simulation.LastModified(time.Now())
+			})
+			p.expect(35, "trigger bypassed")
+			wantPresent(p.Installation, p.WantMessages("export bypasses the lock"), "or its variables", "can ignore")
+
+			restore(p)
+			p.expect(65, "resolve recovered")
+		}},
 	})
-}
-
-// loseSpec pauses the job, and then deploys its function without SOLOTICK_SPEC.
-func (p *pager) loseSpec() {
-	p.Want(exitOK, "pause export --reason maintenance")
-	p.expect(6)
-	p.deployWithoutSpec()
-}
-
-func (p *pager) deployWithoutSpec() {
-	p.Deploy(p.f)
-	p.Account.Edit(func() {
-		delete(simulation.Variables(p.Account.Functions["export"]), "SOLOTICK_SPEC")
-		delete(simulation.Variables(p.Account.Functions[p.f.Target()]), "SOLOTICK_SPEC")
-	})
-	p.ResetCalls()
-}
-
-func TestPausedGoFunctionWithoutSpecPagesUnlessItLocks(t *testing.T) {
-	locks := func(p *pager) {
-		p.loseSpec()
-		p.expect(59)
-		p.expect(135, "notice disappeared")
-		wantRuns(p.Installation)
-
-		notice := p.WantMessages("export disappeared")
-		wantPresent(p.Installation, notice, "honors the pause", "SOLOTICK_SPEC")
-		wantAbsent(p.Installation, notice, "ignore")
-	}
-	bypasses := func(p *pager) {
-		p.f.Bypass = true
-		p.loseSpec()
-		p.expect(59)
-		p.expect(85, "trigger bypassed")
-		wantRuns(p.Installation, "export")
-
-		p.f.Bypass = false
-		p.Deploy(p.f)
-		p.expect(135, "resolve recovered")
-	}
-
-	var cases []pagerCase
-	for name, f := range map[string]simulation.Function{
-		"rule":           {Runtime: simulation.GoWrap},
-		"alias":          {Runtime: simulation.GoWrap, Alias: "live"},
-		"rate":           {Runtime: simulation.GoWrap, Schedule: "rate(1 hour)"},
-		"constant input": {Runtime: simulation.GoWrap, Input: `{"a":1}`, Variables: []string{`SOLOTICK_INPUTS=[{"a":1}]`}},
-	} {
-		cases = append(cases, pagerCase{name + " locks", f, locks}, pagerCase{name + " bypasses", f, bypasses})
-	}
-
-	cases = append(cases, pagerCase{"code changes after a locked tick", simulation.Function{Runtime: simulation.GoWrap}, func(p *pager) {
-		p.Want(exitOK, "pause export --reason maintenance")
-		p.expect(55)
-		p.deployWithoutSpec()
-		p.expect(62)
-		p.f.Bypass = true
-		p.deployWithoutSpec()
-		p.expect(145, "trigger bypassed")
-	}})
-
-	// Without the variable, solotick.Start cannot take its lock, so no tick can show more.
-	runPagerCases(t, append(cases, pagerCase{"Start", simulation.Function{Runtime: simulation.GoStart}, func(p *pager) {
-		p.loseSpec()
-		p.expect(35, "trigger bypassed")
-	}}))
 }
 
 func TestUninstallOfPausedJobIsQuietUnlessItRuns(t *testing.T) {

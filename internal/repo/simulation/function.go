@@ -21,8 +21,6 @@ const (
 	// unlockedField marks the configuration of a Go function whose code does not call solotick. AWS has
 	// no such field, and the SDK ignores it.
 	unlockedField = "SimulatedUnlockedCode"
-	// wrapField marks Go code that calls solotick.Wrap, which locks even without SOLOTICK_SPEC.
-	wrapField = "SimulatedWrap"
 )
 
 // Runtime is the way in which a function uses solotick.
@@ -178,9 +176,6 @@ func (f *Function) configure(account *accounttest.Account, target string, variab
 	config["Timeout"] = int(f.timeout() / time.Second)
 	config["Tags"] = accounttest.Object{installation.ContinueTag: installation.ContinueTagValue}
 	config["LastModified"] = LastModified(time.Now())
-	if f.Runtime == GoWrap {
-		config[wrapField] = true
-	}
 	if f.Bypass {
 		delete(Variables(config), wrapperVariable)
 		config[unlockedField] = true
