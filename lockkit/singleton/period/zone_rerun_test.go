@@ -93,6 +93,7 @@ type splitJob struct {
 }
 
 func (j *splitJob) run(t *testing.T, test func()) {
+	t.Helper()
 	final := func(*singletontest.Process) singleton.Work {
 		return func(ctx context.Context, run *singleton.Run) error {
 			if j.final == nil || j.finalErr != nil {
