@@ -105,8 +105,8 @@ func ignoredTick(t Trigger) Problem {
 	return Problem{Code: "input", Text: text, Warning: true}
 }
 
-// unlockedInput returns the problem of a trigger whose input takes no lock, or has the same time in every event
-// (constantTime). It is only a warning if the trigger is disabled, or if the function's variables are unreadable
+// unlockedInput returns the problem of a trigger whose input takes no lock, or has the same time in every event.
+// It is only a warning if the trigger is disabled, or if the function's variables are unreadable
 // and so may list the input.
 func (f *Function) unlockedInput(t Trigger) Problem {
 	risk := "bypasses the lock, even during a pause"
