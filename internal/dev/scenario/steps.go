@@ -58,7 +58,7 @@ func (s *scenario) runSteps(ctx context.Context) error {
 // stepResult lists the deliveries that a finished step made.
 type stepResult struct {
 	title      string
-	deliveries []delivery
+	deliveries [][]delivery // those of one element were concurrent
 }
 
 func (s *scenario) runStep(ctx context.Context, step step) error {
@@ -71,7 +71,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	}
 	result := stepResult{title: step.title}
 	for _, e := range s.expected[first:] {
-		result.deliveries = append(result.deliveries, e.deliveries...)
+		result.deliveries = append(result.deliveries, e.deliveries)
 	}
 	s.executed = append(s.executed, result)
 	return nil

@@ -83,13 +83,18 @@ func (t *timeline) printVerdict(results []result) bool {
 	return passed
 }
 
-// printSteps prints the observed outcomes of each step's runs.
+// printSteps prints the observed outcomes of each step's runs. Any of several concurrent runs can win, so their
+// outcomes are sorted.
 func (t *timeline) printSteps(r jobResult) {
 	t.printf("\n%s\n", r.job)
 	for _, step := range r.steps {
 		var outcomes []string
-		for _, d := range step.deliveries {
-			outcomes = append(outcomes, r.runFor(d).Outcome)
+		for _, concurrent := range step.deliveries {
+			first := len(outcomes)
+			for _, d := range concurrent {
+				outcomes = append(outcomes, r.runFor(d).Outcome)
+			}
+			slices.Sort(outcomes[first:])
 		}
 		t.printf("  %-45s %s\n", step.title, strings.Join(outcomes, ", "))
 	}

@@ -64,7 +64,7 @@ func goodOrders() sweeperResult {
 		},
 		jobResult: jobResult{
 			job: "job", lock: control.State{Tick: tick(2)},
-			steps: []stepResult{{"freeze", []delivery{{"T1", 1}, {"T2", 1}, {"T1", 2}}}},
+			steps: []stepResult{{"freeze", [][]delivery{{{"T1", 1}}, {{"T2", 1}}, {{"T1", 2}}}}},
 			runs:  []run{lost, ran(2, singleton.Completed).from(lost), retry},
 			calls: []endpoint.Call{
 				{Sent: at(1), Caller: "T1", OnLock: true},
@@ -169,6 +169,23 @@ func TestCheckOutcomesIgnoresOrder(t *testing.T) {
 		if want := slices.Contains(order, "duplicate"); want != (failures == 0) {
 			t.Errorf("%v: %d failures", order, failures)
 		}
+	}
+}
+
+// The README quotes these lines.
+func TestPrintStepsSortsOnlyConcurrentRuns(t *testing.T) {
+	e := goodOrders()
+	e.runs[0].Outcome = "duplicate"
+	e.runs[1].Outcome = "completed"
+	e.steps = []stepResult{
+		{"together", [][]delivery{{{"T1", 1}, {"T2", 1}}}},
+		{"in turn", [][]delivery{{{"T1", 1}}, {{"T2", 1}}}},
+	}
+
+	var out strings.Builder
+	newTimeline(&out, nil).printSteps(e.jobResult)
+	if got := strings.Join(strings.Fields(out.String()), " "); !strings.HasSuffix(got, "together completed, duplicate in turn duplicate, completed") {
+		t.Errorf("got %q", got)
 	}
 }
 
