@@ -38,7 +38,7 @@ var waitsForRow = regexp.MustCompile(`(?m)^while .* \(\d+,\d+\) in relation `)
 func (t sqlTimeouts) exceeded(err error, took time.Duration) (setting string, limit time.Duration) {
 	_, broken := errors.AsType[*net.OpError](err)
 	switch state := sqlState(err); {
-	case state == lockNotAvailable, state == statementCanceled && waitsForRow.MatchString(sqldriver.ErrorField(err, "Where")):
+	case state == sqldriver.LockNotAvailable, state == statementCanceled && waitsForRow.MatchString(sqldriver.ErrorField(err, "Where")):
 		return "lock_timeout", time.Duration(t.statement) * time.Millisecond
 	case state == statementCanceled:
 		setting, limit = "statement_timeout", time.Duration(t.statement)*time.Millisecond

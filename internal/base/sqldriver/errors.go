@@ -25,6 +25,9 @@ func ErrorField(err error, name string) string {
 	return value.FieldByName(name).String()
 }
 
+// LockNotAvailable is the code of a statement that has reached lock_timeout.
+const LockNotAvailable = "55P03"
+
 // LockAdvice is the remedy for a statement that has waited too long for a lock.
 const LockAdvice = "find the transaction that holds it in pg_stat_activity, and end or shorten that transaction"
 
