@@ -118,12 +118,6 @@ func (p *program) newRunner(variables map[string]string) *adopt.Runner {
 	return runner
 }
 
-// passThrough calls the handler without a lock.
-func passThrough(ctx context.Context, payload []byte, handler middleware.Call) (any, error) {
-	response, err := handler(ctx, payload)
-	return response, errtext.MaskError(err)
-}
-
 // wrapped is the middleware of an adopted Go function.
 type wrapped struct {
 	runner   *adopt.Runner
@@ -132,13 +126,19 @@ type wrapped struct {
 }
 
 func (w wrapped) serve(ctx context.Context, payload []byte, handler middleware.Call) (any, error) {
+	response, err := w.invoke(ctx, payload, handler)
+	return response, errtext.MaskError(err)
+}
+
+// invoke calls the handler, under a lock if the event needs one.
+func (w wrapped) invoke(ctx context.Context, payload []byte, handler middleware.Call) (any, error) {
 	if _, locked := RunFromContext(ctx); locked { // the handler is wrapped twice
-		return passThrough(ctx, payload, handler)
+		return handler(ctx, payload)
 	}
 
 	d := w.runner.Receive(ctx, payload, w.initTime())
 	if d.Guarantee == trigger.Unlocked {
-		return passThrough(ctx, payload, handler)
+		return handler(ctx, payload)
 	}
 
 	ctx, cancel := w.clock.Adopt(ctx)
@@ -164,7 +164,7 @@ func (w wrapped) serve(ctx context.Context, payload []byte, handler middleware.C
 	})
 
 	if called && adopt.HandlerReplies(res, err, failure != nil) {
-		return response, errtext.MaskError(failure)
+		return response, failure
 	}
 	return res, err
 }
