@@ -58,7 +58,7 @@ func (s *scenario) runSteps(ctx context.Context) error {
 // stepResult lists the deliveries that a finished step made.
 type stepResult struct {
 	title      string
-	deliveries [][]delivery // those of one element were concurrent
+	deliveries [][]delivery // the deliveries in each group were concurrent
 }
 
 func (s *scenario) runStep(ctx context.Context, step step) error {

@@ -83,21 +83,26 @@ func (t *timeline) printVerdict(results []result) bool {
 	return passed
 }
 
-// printSteps prints the observed outcomes of each step's runs. Any of several concurrent runs can win, so their
-// outcomes are sorted.
+// printSteps prints the observed outcomes of each step's runs.
 func (t *timeline) printSteps(r jobResult) {
 	t.printf("\n%s\n", r.job)
 	for _, step := range r.steps {
 		var outcomes []string
 		for _, concurrent := range step.deliveries {
-			first := len(outcomes)
-			for _, d := range concurrent {
-				outcomes = append(outcomes, r.runFor(d).Outcome)
-			}
-			slices.Sort(outcomes[first:])
+			outcomes = append(outcomes, r.outcomesOf(concurrent)...)
 		}
 		t.printf("  %-45s %s\n", step.title, strings.Join(outcomes, ", "))
 	}
+}
+
+// outcomesOf returns the outcomes of concurrent deliveries. They are sorted, because any of the runs can win.
+func (r jobResult) outcomesOf(concurrent []delivery) []string {
+	var outcomes []string
+	for _, d := range concurrent {
+		outcomes = append(outcomes, cmp.Or(r.runFor(d).Outcome, "running"))
+	}
+	slices.Sort(outcomes)
+	return outcomes
 }
 
 // runFor returns a delivery's run, or a placeholder if there was none.
@@ -139,10 +144,9 @@ func (r jobResult) runOf(token int64) string {
 // checkOutcomes verifies the outcome of every expected delivery.
 func (r jobResult) checkOutcomes(fail failFunc) {
 	for _, e := range r.expected {
-		var outcomes, names []string
+		var names []string
 		for _, d := range e.deliveries {
 			of := r.runFor(d)
-			outcomes = append(outcomes, cmp.Or(of.Outcome, "running"))
 			names = append(names, of.name)
 			if e.takeover && (of.Result == nil || of.Result.Takeover == nil) {
 				fail("%s (%s): the result reports no takeover", e.what, of.name)
@@ -151,8 +155,7 @@ func (r jobResult) checkOutcomes(fail failFunc) {
 				fail("%s (%s): the run made %d lock requests, but should have made %d", e.what, of.name, lock, e.requests)
 			}
 		}
-		slices.Sort(outcomes)
-		if !slices.Equal(outcomes, e.outcomes) {
+		if outcomes := r.outcomesOf(e.deliveries); !slices.Equal(outcomes, e.outcomes) {
 			fail("%s (%s): the outcome was %s, but should have been %s", e.what, strings.Join(slices.Compact(names), ", "), strings.Join(outcomes, " and "), strings.Join(e.outcomes, " and "))
 		}
 	}
