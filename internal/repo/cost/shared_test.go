@@ -108,7 +108,7 @@ func TestSharedMonitoringTable(t *testing.T) {
 	checkTable(t, "shared", "| Item | Adopted function | `solotick.Start` | `solotick.Start`, long job |", rows...)
 	checkTableIn(t, "README.md", "figures", "| Measurement | Value |",
 		fmt.Sprintf("| DynamoDB requests per tick | %d, or %d for a long job, plus your writes |", requests[0], requests[2]),
-		fmt.Sprintf("| Takeover after a crash | one lease after the next retry or tick arrives; the default lease is at most %g seconds |", job.DefaultLease.Seconds()),
+		fmt.Sprintf("| Takeover after a crash | one lease duration after the next retry or tick arrives; the default lease is at most %g seconds |", job.DefaultLease.Seconds()),
 		fmt.Sprintf("| Monthly [cost](docs/cost.md) of a 256 MB job that runs for one second every five minutes | about $%.2f |", slices.Max(totals)),
 	)
 }
