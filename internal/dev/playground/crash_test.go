@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
+	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 )
@@ -61,14 +64,32 @@ func kill(ctx context.Context, t *testing.T, p *Playground, run board.Run) {
 	}
 }
 
+// removeRunRecord leaves the job's lock as a handler does that has acquired it with package lockkit.
+func removeRunRecord(ctx context.Context, t *testing.T, p *Playground) {
+	t.Helper()
+	key, err := p.lockTable.Key(spec.Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	_, err = p.lockTable.Client().UpdateItem(ctx, &dynamodb.UpdateItemInput{
+		TableName: new(p.lockTable.Table()), Key: key,
+		UpdateExpression: new("REMOVE #run"), ExpressionAttributeNames: map[string]string{"#run": lockitem.AttrRun},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestRestartKeepsCrash(t *testing.T) {
 	for name, test := range map[string]struct {
-		killed            bool
+		killed, plainLock bool
 		bus, health, tick string
 	}{
-		"killed":                      {true, bus, "failing", "died"},
-		"killed without an event":     {true, "another", "failing", "died"},
-		"interrupted by the shutdown": {false, bus, "healthy", board.Interrupted},
+		"killed":                      {true, false, bus, "failing", "died"},
+		"killed without a run record": {true, true, bus, "healthy", "died"}, // only the history has the crash
+		"killed without an event":     {true, false, "another", "failing", "died"},
+		"interrupted by the shutdown": {false, false, bus, "healthy", board.Interrupted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := stockOptions(t)
@@ -87,6 +108,9 @@ func TestRestartKeepsCrash(t *testing.T) {
 			}
 			if test.killed {
 				kill(ctx, t, first, run)
+			}
+			if test.plainLock {
+				removeRunRecord(ctx, t, first)
 			}
 			if err := closeFirst(); err != nil {
 				t.Fatal(err)

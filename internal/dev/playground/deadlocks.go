@@ -1,6 +1,7 @@
 package playground
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -90,12 +91,21 @@ func (p *Playground) freeCrashedLocks(ctx context.Context) (err error) {
 	defer cancel()
 	for _, j := range p.jobs().current {
 		lock, lockErr := p.LockState(ctx, j.Spec.Name)
-		if lockErr == nil && lock.Run != nil && p.Board.HolderDied(lock) {
-			lockErr = p.controls.ReleaseAs(ctx, lock, *lock.Run) // a plain release would make the job look healthy
+		if lockErr == nil && p.Board.HolderDied(lock) {
+			lockErr = p.freeCrashed(ctx, lock)
 		}
 		if !errors.Is(lockErr, control.ErrChanged) { // a retry has taken over
 			err = errors.Join(err, lockErr)
 		}
 	}
 	return err
+}
+
+// freeCrashed frees a crashed holder's lock, and keeps the last run's record. A plain release would record that run as
+// released, and the job would look healthy. A holder that used package lockkit has no record.
+func (p *Playground) freeCrashed(ctx context.Context, lock control.State) error {
+	if last := cmp.Or(lock.Run, lock.Prev); last != nil {
+		return p.controls.ReleaseAs(ctx, lock, *last)
+	}
+	return p.controls.Release(ctx, lock, releaser, "its holder has crashed")
 }
