@@ -80,13 +80,7 @@ func (b *Backfill) selectIncompleteTick(ctx context.Context, s control.State) {
 }
 
 // checkIncomplete rejects a rerun that includes an incomplete tick, but starts after that tick's stored start.
-// It accepts a resumed rerun, whose first command has covered the earlier ticks.
-func (b *Backfill) checkIncomplete(covered Coverage, readListed func() Listed) error {
-	if b.resumed || b.Retries() {
-		return nil
-	}
-
-	listed := readListed() // the prompt reports an unreadable list
+func (b *Backfill) checkIncomplete(covered Coverage, listed Listed) error {
 	for _, lost := range listed.incomplete {
 		if lost.since.IsZero() || !lost.since.Before(covered.Since) || !b.includes(lost, listed, covered) {
 			continue
