@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/instant"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit"
@@ -92,9 +93,9 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 	case seen.Cursor != "" && tick.Equal(seen.CursorTick):
 		e.set = lockkit.Item{lockitem.AttrCursor: seen.cursorAt(seen.Cursor).Edit(cursor).Value()}
 	case seen.cursor.IsOpen():
-		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: set the cursor of one partition instead", format(seen.CursorTick))
+		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: set the cursor of one partition instead", instant.Exact(seen.CursorTick))
 	case seen.Cursor != "" && !seen.showsRerun:
-		return c.invalid(seen, op, "the stored cursor belongs to tick %s, not %s: use that tick, or clear the cursor first", format(seen.CursorTick), format(tick))
+		return c.invalid(seen, op, "the stored cursor belongs to tick %s, not %s: use that tick, or clear the cursor first", instant.Exact(seen.CursorTick), instant.Exact(tick))
 	default:
 		if err := c.checkOutstanding(seen, op, tick); err != nil {
 			return err
@@ -172,7 +173,7 @@ func (c *Controls) checkOutstanding(seen State, op string, tick time.Time) error
 	// A tick that a run has started is due, even if the local clock is behind.
 	notDue := tick.After(now) && !tick.Equal(seen.CursorTick)
 	if !tick.After(after) || notDue {
-		return c.invalid(seen, op, "tick %s is out of range: must be after %s and not in the future", format(tick), format(after))
+		return c.invalid(seen, op, "tick %s is out of range: must be after %s and not in the future", instant.Exact(tick), instant.Exact(after))
 	}
 	return nil
 }
@@ -180,8 +181,6 @@ func (c *Controls) checkOutstanding(seen State, op string, tick time.Time) error
 func (c *Controls) invalid(seen State, op, reason string, args ...any) error {
 	return c.fail(seen.Job, op, fmt.Errorf("%w: %s", ErrInvalidEdit, fmt.Sprintf(reason, args...)))
 }
-
-func format(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 // edit describes an operator's change to a job's progress, such as its cursor or last
 // completed tick. Normally only the lock's holder writes these attributes.

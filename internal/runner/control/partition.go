@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/instant"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/base/outcomes"
 	"github.com/solotick/solotick/internal/base/phase"
@@ -170,7 +171,7 @@ func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, c
 		err = c.apply(ctx, seen, closing)
 	}
 	if err != nil {
-		return fmt.Errorf("the skip of tick %s was recorded but may not have finished, so skip the tick again: %w", format(open.Tick), err)
+		return fmt.Errorf("the skip of tick %s was recorded but may not have finished, so skip the tick again: %w", instant.Exact(open.Tick), err)
 	}
 	return nil
 }
@@ -203,7 +204,7 @@ func (c *Controls) vacatePartitions(ctx context.Context, seen State, op string) 
 func (c *Controls) clearOpenCursor(ctx context.Context, seen State, op string) error {
 	open := seen.cursor
 	if open.Data == "" && open.Open.Inherited == "" {
-		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: clear the cursor of one partition, or skip the tick", format(open.Tick))
+		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: clear the cursor of one partition, or skip the tick", instant.Exact(open.Tick))
 	}
 	open = open.Edit("")
 	open.Open.Inherited = ""

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/base/attribute"
+	"github.com/solotick/solotick/internal/base/instant"
 	"github.com/solotick/solotick/internal/base/itemloop"
 	"github.com/solotick/solotick/internal/base/lockitem"
 	"github.com/solotick/solotick/internal/runner/wire"
@@ -35,7 +36,7 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 		return Gap{}, err
 	}
 	if seen.resumesCursor() && tick.Before(seen.CursorTick) {
-		return Gap{}, c.invalid(seen, op, "cannot skip only up to tick %s, because a run has already saved a checkpoint for tick %s: skip that tick or a later one", format(tick), format(seen.CursorTick))
+		return Gap{}, c.invalid(seen, op, "cannot skip only up to tick %s, because a run has already saved a checkpoint for tick %s: skip that tick or a later one", instant.Exact(tick), instant.Exact(seen.CursorTick))
 	}
 
 	stored := seen.skippedUpTo(tick)
