@@ -17,7 +17,7 @@ func TestChangelogFindsRemovedPages(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", command, err, out)
 	}
-	if want := "These steps upgrade from commit `ebea8e54`"; !strings.Contains(string(out), want) {
+	if want := "These steps upgrade from commit `87882620`"; !strings.Contains(string(out), want) {
 		t.Errorf("%s does not print %q", command, want)
 	}
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // latestRelease is the tag or commit from which CHANGELOG.md gives the upgrade steps.
-const latestRelease = "87882620"
+const latestRelease = "59317481"
 
 // changelogEdits holds the changelog's steps for the sources in testdata/upgrade, as pairs of old and new text.
 var changelogEdits []string
