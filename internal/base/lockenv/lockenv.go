@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"strings"
 )
 
@@ -74,9 +75,16 @@ func IsAttribute(value string) bool {
 	return value != "" && len(value) <= 255 && !strings.ContainsAny(value, " \t\n\f\r")
 }
 
-// SendVariable lets package postgres send a local run's messages, if its value is "true".
+// SendVariable lets the packages dynamo and postgres send a local run's messages, if its value is "true".
 const SendVariable = "SOLOTICK_SEND"
 
 // IsLocalRun reports whether `solotick up` or `solotick invoke` has started this process. They set a dummy secret
 // key, which no flag or file can replace.
 func IsLocalRun() bool { return os.Getenv("AWS_SECRET_ACCESS_KEY") == "local" }
+
+// IsTest reports whether `go test` has built this program. Unlike testing.Testing, it does not link package testing into
+// deployed functions. The second comparison is for a module whose own name ends in ".test".
+func IsTest() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && strings.HasSuffix(info.Path, ".test") && info.Path != info.Main.Path
+}
