@@ -183,6 +183,7 @@ func TestWeeklyPostgresQueryModes(t *testing.T) {
 		t.Run(mode.String(), func(t *testing.T) {
 			testPageMistakes(t, mode)
 			testOutboxStatements(t, mode)
+			testRecurringDates(t, mode)
 		})
 	}
 }
