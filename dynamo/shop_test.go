@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -26,13 +27,17 @@ import (
 
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/dynamo"
+	"github.com/solotick/solotick/internal/base/httpclient"
 	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-var onEmulator = flag.Bool("emulator", false, "keep the rows on the server at DYNAMODB_ENDPOINT, and only the lock in memory")
+var (
+	onEmulator     = flag.Bool("emulator", false, "keep the rows on the server at DYNAMODB_ENDPOINT, and only the lock in memory")
+	printsRequests = flag.Bool("requests", false, "print the operation and index of the outbox's requests, for make test-iam")
+)
 
 var tick = time.Date(2001, 2, 1, 4, 0, 0, 0, time.UTC)
 
@@ -73,8 +78,24 @@ func newShop[T any](w *singletontest.World, table schema, mark func(*T, time.Tim
 	if *onEmulator {
 		s.outbox.Table += rand.Text()
 	}
+	if *printsRequests {
+		s.intercept(printRequest)
+	}
 	s.createTable(table)
 	return s
+}
+
+func printRequest(input any, next func() (any, error)) (any, error) {
+	resource := "table"
+	if index := reflect.ValueOf(input).Elem().FieldByName("IndexName"); index.IsValid() && !index.IsNil() {
+		resource += "/index/" + index.Elem().String()
+	}
+	fmt.Println("request", operation(input), resource)
+	return next()
+}
+
+func operation(input any) string {
+	return strings.TrimSuffix(reflect.TypeOf(input).Elem().Name(), "Input")
 }
 
 func simulate[T any](t *testing.T, table schema, mark func(*T, time.Time), scenario func(*shop[T])) {
@@ -101,6 +122,7 @@ func (s *shop[T]) client(p *singletontest.Process, options ...func(*dynamodb.Opt
 	return newClient(slices.Insert(options, 0, func(o *dynamodb.Options) {
 		o.BaseEndpoint = &endpoint
 		o.HTTPClient = &http.Client{Transport: server}
+		o.APIOptions = append(o.APIOptions, httpclient.PlainBodies)
 	})...)
 }
 
@@ -285,7 +307,7 @@ func (s *shop[T]) wantError(err error, want string) {
 
 // intercept passes each of the job's requests for its rows through f.
 func (s *shop[T]) intercept(f func(input any, next func() (any, error)) (any, error)) {
-	step := middleware.InitializeMiddlewareFunc("intercept", func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
+	step := middleware.InitializeMiddlewareFunc(fmt.Sprint("intercept", len(s.options)), func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
 		result, err := f(in.Parameters, func() (any, error) {
 			out, _, err := next.HandleInitialize(ctx, in)
 			return out.Result, err
