@@ -74,13 +74,17 @@ func (r Report) String() string {
 		passed += ok
 	}
 
-	passedWithoutTick := 0
-	if r.WithoutTick.Err == nil {
-		passedWithoutTick = 1
+	if r.WithoutTick.Disturbance != "" { // -run can omit the case
+		ok := 0
+		if r.WithoutTick.Err == nil {
+			ok = 1
+		}
+		line(withoutTick, 1, ok)
+		points++
+		passed += ok
 	}
-	line(withoutTick, 1, passedWithoutTick)
 
-	line("all", points+1, passed+passedWithoutTick)
+	line("all", points, passed)
 	return b.String()
 }
 
