@@ -94,6 +94,7 @@ func TestPostgresCommands(t *testing.T) {
 	t.Run("use temporary database", func(t *testing.T) { useTemporaryDatabase(t, term) })
 	t.Run("other databases refuse", func(t *testing.T) { otherDatabasesRefuse(t, term) })
 	t.Run("printed rehearsal works", func(t *testing.T) { printedRehearsalWorks(t, term) })
+	t.Run("rehearsal needs test values", func(t *testing.T) { rehearsalNeedsTestValues(t, term) })
 }
 
 func useTemporaryDatabase(t *testing.T, term terminal) {
@@ -150,6 +151,21 @@ func printedRehearsalWorks(t *testing.T, term terminal) {
 
 	term.run(t, rehearsal, 0, `deleted 44 from solotick_tmp_.*would send`, 0)
 	term.run(t, rehearsal+" "+searchPath, 0, `deleted 74 from solotick_tmp_`, 0)
+}
+
+// rehearsalNeedsTestValues changes the project's .env and flags, so it must run last.
+func rehearsalNeedsTestValues(t *testing.T, term terminal) {
+	t.Helper()
+	const dump = `pg_dump --no-owner --no-privileges "$TEAM" `
+	term.run(t, `printf 'MAILER=log\nPRIVATE=yes\nPGOPTIONS=-c work_mem=7MB\n' >>.env; `+invoke, 2, `Settings: MAILER, PGOPTIONS, PRIVATE\n`, 0)
+	term.run(t, "echo SOLOTICK_LOCAL_VARIABLES=MAILER >>.env; "+up+`-- sh -c 'echo "$PRIVATE $(psql -Atc "SHOW work_mem")"'`, 0, `yes 7MB`, 0)
+
+	term.run(t, dump+">rows.sql; "+invoke+"--sql '' --sql rows.sql", 2, `real services: MAILER\n`, 0)
+	term.run(t, invoke+"--sql '' --sql rows.sql --env MAILER=log", 0, `Withholding 2 .*purge does not declare: PRIVATE, PGOPTIONS.*deleted 44`, 0)
+
+	// Neither a schema nor the project's usual rows are a rehearsal.
+	term.run(t, dump+"--schema-only | "+invoke+"--sql '' --sql /dev/stdin --sql-seed seed", 0, `deleted 4 `, 0)
+	term.run(t, "echo --sql rows.sql >solotick.flags; "+invoke+"--sql extra.sql", 0, `deleted 44`, 0)
 }
 
 func TestPostgresKitGivesEachCaseOnlyTheSchema(t *testing.T) {
