@@ -20,8 +20,8 @@ type Outbox struct {
 	Claim string    // the attribute that claims a DynamoDB row, or "" for PostgreSQL
 
 	Sent    int  // the rows that all runs of the tick have sent
-	Failing int  // the rows that have failed with an ordinary error since the tick last started at its oldest row
-	More    bool // due rows remain that the tick has not tried since then
+	Failing int  // the rows that have failed with an ordinary error in that run
+	More    bool // that run has left due rows untried
 }
 
 // Exists reports whether the job's loop is an outbox.
