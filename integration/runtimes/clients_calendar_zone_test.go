@@ -16,23 +16,23 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// These scripts print each day of a calendar, given its time zone and first day. They swallow the loop's error.
+// These scripts print each period of a calendar, given its unit, time zone and first period. They swallow the loop's error.
 const (
 	eachPython = `from solotick import Calendar, current
-try: done = Calendar(unit="day", time_zone=%q, first=%q).each(current(), lambda day: print(day.key))
+try: done = Calendar(unit=%q, time_zone=%q, first=%q).each(current(), lambda day: print(day.key))
 except Exception: pass`
 
 	eachNode = `const { Calendar, current } = require("solotick");
-current().then((run) => new Calendar({ unit: "day", timeZone: %q, first: %q }).each(run, (day) => console.log(day.key))).catch(() => {});`
+current().then((run) => new Calendar({ unit: %q, timeZone: %q, first: %q }).each(run, (day) => console.log(day.key))).catch(() => {});`
 )
 
 // eachDay runs the tick at 02:00 UTC on a day of March 2025, and returns the days that the client has handled.
-func (j *clientJob) eachDay(day int, zone, first string) (days string, err error) {
+func (j *clientJob) eachDay(day int, unit, zone, first string) (days string, err error) {
 	j.Helper()
 	tick := events.Tick{Time: time.Date(2025, time.March, day, 2, 0, 0, 0, time.UTC)}
 	_, err = j.do(j.Context(), tick, func(ctx context.Context, run *singleton.Run, server *runapi.Server) error {
 		end := server.Serve(ctx, run)
-		cmd := exec.CommandContext(ctx, j.language.interpreter, j.pick("-c", "-e"), fmt.Sprintf(j.pick(eachPython, eachNode), zone, first))
+		cmd := exec.CommandContext(ctx, j.language.interpreter, j.pick("-c", "-e"), fmt.Sprintf(j.pick(eachPython, eachNode), unit, zone, first))
 		cmd.Env = append(server.Environ(), j.layer...)
 		cmd.Stderr = j.Output()
 
@@ -44,20 +44,24 @@ func (j *clientJob) eachDay(day int, zone, first string) (days string, err error
 }
 
 // In Auckland, March 5 had ended before the last tick in New York's zone.
-func TestCalendarFailsAfterNewZoneUntilFirstIsSet(t *testing.T) {
+func TestCalendarFailsAfterNewZoneOrUnitUntilFirstIsSet(t *testing.T) {
 	t.Parallel()
 	forEachClient(t, func(j *clientJob) {
 		for _, c := range []struct {
-			day                        int
-			zone, first, days, failure string
+			day                              int
+			unit, zone, first, days, failure string
 		}{
-			{2, "America/New_York", "start", "", ""},
-			{6, "America/New_York", "start", "2025-03-01 2025-03-02 2025-03-03 2025-03-04", ""},
-			{7, "Pacific/Auckland", "start", "", "first day to 2025-03-05"},
-			{7, "Pacific/Auckland", "2025-03-05", "2025-03-05 2025-03-06", ""},
-			{8, "Pacific/Auckland", "start", "2025-03-07", ""},
+			{2, "day", "America/New_York", "start", "", ""},
+			{6, "day", "America/New_York", "start", "2025-03-01 2025-03-02 2025-03-03 2025-03-04", ""},
+			{7, "day", "Pacific/Auckland", "start", "", "first day to 2025-03-05"},
+			{7, "day", "Pacific/Auckland", "2025-03-05", "2025-03-05 2025-03-06", ""},
+			{8, "day", "Pacific/Auckland", "start", "2025-03-07", ""},
+			{9, "week", "Pacific/Auckland", "start", "", "first week to 2025-W10"},
+			{9, "week", "Pacific/Auckland", "2025-W10", "", ""},
+			{10, "day", "Pacific/Auckland", "2025-03-05", "", "first day to 2025-03-08"},
+			{10, "day", "Pacific/Auckland", "2025-03-08", "2025-03-08 2025-03-09", ""},
 		} {
-			days, err := j.eachDay(c.day, c.zone, c.first)
+			days, err := j.eachDay(c.day, c.unit, c.zone, c.first)
 
 			if days != c.days {
 				j.Errorf("%+v: got the days %q", c, days)

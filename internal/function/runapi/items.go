@@ -18,7 +18,7 @@ type listedItem struct {
 // items runs [singleton.Items] with the options of the request that started the loop.
 func (s *activeRun) items(ask askFunc, start loopRequest) error {
 	client := itemClient{ask: ask}
-	client.fromFirst, client.zoneErr = start.Calendar.CheckZone(s.run, s.run.Tick)
+	client.fromFirst, client.changeErr = start.Calendar.CheckChange(s.run, s.run.Tick)
 
 	loop := singleton.Loop[listedItem]{
 		MaxSkips: start.MaxSkips, Partitioned: start.Partitioned, Shared: start.Shared,
@@ -38,7 +38,7 @@ type itemClient struct {
 
 	// The results of a calendar's check.
 	fromFirst bool
-	zoneErr   error
+	changeErr error
 }
 
 // call converts the client's request to wait to an error.
@@ -54,8 +54,8 @@ func (c itemClient) call(call loopCall) (loopRequest, error) {
 }
 
 func (c itemClient) list(_ context.Context, after string) ([]listedItem, bool, error) {
-	if c.zoneErr != nil {
-		return nil, false, c.zoneErr
+	if c.changeErr != nil {
+		return nil, false, c.changeErr
 	}
 
 	in, err := c.call(loopCall{Call: "list", After: after, FromFirst: c.fromFirst})

@@ -54,7 +54,7 @@ type loopCall struct {
 	Step           int             `json:"step,omitempty"`
 	Cursor         json.RawMessage `json:"cursor,omitempty"`     // for "page" and "list_page"
 	After          string          `json:"after,omitempty"`      // for "list"
-	FromFirst      bool            `json:"from_first,omitempty"` // for "list"; see [calendar.Calendar.CheckZone]
+	FromFirst      bool            `json:"from_first,omitempty"` // for "list"; see [calendar.Calendar.CheckChange]
 	Index          *int            `json:"index,omitempty"`      // for "handle": the position in the last list
 	IdempotencyKey string          `json:"idempotency_key,omitempty"`
 }

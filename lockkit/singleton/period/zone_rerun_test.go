@@ -22,6 +22,17 @@ func (j *zoneJob) rerun(at, hours int, work singleton.Work) {
 	j.must(j.deliver(events.Tick{Time: hour(at), Since: hour(at - hours), Force: true}, work))
 }
 
+// retrySkipped retries the skipped periods of the tick of an hour.
+func (j *zoneJob) retrySkipped(at int, work singleton.Work) {
+	j.T.Helper()
+	const id = itemloop.RetryPrefix + "1"
+	controls := control.New(j.Process().Locks())
+	seen, err := controls.Look(j.T.Context(), j.name)
+	j.must(err)
+	j.must(controls.SelectSkipped(j.T.Context(), seen, id, seen.Skipped))
+	j.must(j.deliver(events.Tick{Time: hour(at), Force: true, Rerun: id}, work))
+}
+
 func TestRerunOfDoneDayDoesNotHideNewZone(t *testing.T) {
 	withZoneJob(t, func(j *zoneJob) {
 		r := reportIn(newYork)
@@ -72,12 +83,7 @@ func TestSkippedFirstDayOfNewZoneCanBeRetried(t *testing.T) {
 			return r.Each(ctx, run, func(context.Context, period.Period) error { return singleton.Skip(errors.New("no rates")) })
 		})
 
-		const id = itemloop.RetryPrefix + "1"
-		controls := control.New(j.Process().Locks())
-		seen, err := controls.Look(j.T.Context(), j.name)
-		j.must(err)
-		j.must(controls.SelectSkipped(j.T.Context(), seen, id, seen.Skipped))
-		j.must(j.deliver(events.Tick{Time: hour(night(6)), Force: true, Rerun: id}, r.each))
+		j.retrySkipped(night(6), r.each)
 		j.nights(7, 7, r.each)
 
 		j.wantEachDayOnce(r, 6)

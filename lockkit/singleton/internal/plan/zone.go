@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/internal/runner/wire"
 )
 
-// This file passes the calendar of each handler from one tick to the next, which checks it for a new time zone.
+// This file passes the calendar of each handler from one tick to the next, which checks it for a new time zone or unit.
 
 // done returns the field Done of [firstrun.Facts].
 func (p Plan) done() time.Time {
@@ -39,8 +39,8 @@ func (p Plan) ZonesWith(zone firstrun.Zone) wire.Zones {
 	return p.Zones
 }
 
-// storeZones makes a write store the calendars that the run has recorded. A rerun records only a calendar that has a
-// new zone, so it keeps the other.
+// storeZones makes a write store the calendars that the run has recorded. A rerun records only a calendar that has
+// changed, so it keeps the other.
 func (p Plan) storeZones(add *wire.Addition) {
 	zones := p.Zones
 	if zones == (wire.Zones{}) {
