@@ -61,7 +61,8 @@ var routineDrills = []drillPlan{
 	{name: "backfill", kinds: plainKinds, steps: (*drill).backfill},
 	{name: "run-now", kinds: adoptedKinds + stackKinds, steps: (*drill).runNow},
 	{name: "remove", kinds: adoptedKinds + stackKinds, steps: (*drill).removeAndDeployAgain},
-	{name: "uninstall", kinds: adoptedKinds, steps: (*drill).uninstall},
+	{name: "uninstall", kinds: plainKinds, steps: (*drill).uninstall},
+	{name: "uninstall-catch-up", kinds: catchUpKinds, wantPage: "lacks solotick", steps: (*drill).uninstallAndClose},
 	{name: "uninstall-downstream", kinds: "long", mayPage: true, before: (*drill).becomeDownstream, steps: (*drill).uninstall},
 }
 
@@ -71,6 +72,12 @@ func (d *drill) uninstall() {
 	d.omitSolotick()
 	d.f.Schedule = d.schedule
 	d.deploy()
+}
+
+func (d *drill) uninstallAndClose() {
+	d.uninstall()
+	d.Pass(10 * time.Minute)
+	d.do(readSection(d.T, "platform.md", "Uninstall").next("--close", d.names()))
 }
 
 func (d *drill) runNow() {

@@ -69,7 +69,7 @@ const sampleDrills = `
 	repair-early-tick/go/frequent repair-early-tick/plain/frequent repair-future-tick/stack/frequent repair-without-pause/long/frequent
 	rename-from-wrong-job/go/frequent
 	restore/go/frequent restore/plain/nightly restore-held-lock/long/nightly restore-empty/wrap/paused
-	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly
+	pause/plain/frequent skip/go/nightly backfill/plain/frequent uninstall-downstream/long/nightly uninstall-catch-up/go/nightly
 	run-now/stack-long/frequent remove/go/nightly`
 
 // TestDrills follows the manual's procedures while ticks fall due, and then checks the user's data, the pager

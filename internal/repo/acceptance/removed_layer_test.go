@@ -142,32 +142,56 @@ func TestUninstallOfPausedJobIsQuietUnlessItRuns(t *testing.T) {
 	})
 }
 
-func TestNoticeOfRemovedLayerPausesOnlyJobThatWouldRepeatWork(t *testing.T) {
-	uninstall := func(p *pager) (notice string) {
+func TestJobThatWouldRepeatWorkPagesAfterLosingSolotick(t *testing.T) {
+	pages := func(p *pager) {
 		p.expect(75)
-		p.uninstall("export")
-		p.expect(135, "notice disappeared")
-		return p.WantMessages("export disappeared")
+		p.rollBack()
+		p.expect(85, "trigger bypassed")
+		p.Want(exitFailed, "status --check", "bypassed")
+		p.expect(195)
+	}
+	uninstalls := func(p *pager) {
+		pages(p)
+		p.closeIncident()
+		p.expect(300, "resolve closed")
+		p.Want(exitOK, "status --check")
 	}
 	catchesUp := simulation.Function{Spec: longJobSpec, Items: 2}
 
 	runPagerCases(t, []pagerCase{
-		{name: "job catches up", function: catchesUp, run: func(p *pager) {
-			notice := uninstall(p)
-			wantAbsent(p.Installation, notice, "needs nothing")
-			p.Want(exitOK, (&mover{Installation: p.Installation}).commandIn(notice, " pause "))
+		{name: "the alert's pause prevents the repeat", function: catchesUp, run: func(p *pager) {
+			pages(p)
+			p.Want(exitFailed, "why export", "would repeat", "#end-a-bypass")
+			p.Want(exitOK, (&mover{Installation: p.Installation}).commandIn(p.WantMessages("export bypasses the lock"), " pause "))
+			p.expect(215)
 
 			p.Deploy(p.f)
 			p.ResetCalls()
-			p.expect(255)
+			p.expect(315, "resolve recovered")
 			wantRuns(p.Installation)
 		}},
-		{name: "plain function", run: func(p *pager) { wantAbsent(p.Installation, uninstall(p), " pause ") }},
-		{name: "trigger is off", function: catchesUp, run: func(p *pager) {
-			p.uninstall("export")
-			p.Disable("export")
-			p.expect(35, "notice disappeared")
+		{name: "uninstall of a long job", function: catchesUp, run: uninstalls},
+		{name: "uninstall of a job that calls Start", function: simulation.Function{Runtime: simulation.GoStart, Scheduler: true}, run: uninstalls},
+	})
+}
+
+func TestJobThatRepeatsNoWorkOnlyDisappearsAfterLosingSolotick(t *testing.T) {
+	disappearsAfter := func(minute int, change func(*pager)) func(*pager) {
+		return func(p *pager) {
+			p.expect(minute)
+			change(p)
+			p.expect(minute+60, "notice disappeared")
 			wantAbsent(p.Installation, p.WantMessages("export disappeared"), " pause ")
-		}},
+		}
+	}
+	catchesUp := simulation.Function{Spec: longJobSpec, Items: 2}
+
+	runPagerCases(t, []pagerCase{
+		{name: "plain function", run: disappearsAfter(75, (*pager).rollBack)},
+		{name: "trigger is off", function: catchesUp, run: disappearsAfter(75, func(p *pager) {
+			p.rollBack()
+			p.Disable("export")
+		})},
+		{name: "job has never run", function: simulation.Function{Spec: longJobSpec, Schedule: "cron(0 12 1 6 ? *)"}, run: disappearsAfter(15, (*pager).rollBack)},
 	})
 }
