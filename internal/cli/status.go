@@ -58,7 +58,7 @@ scan costs at most 128 read units.`,
 			if t.table != "" {
 				warnings = append(warnings, status.ScheduleWarnings(all)...)
 			}
-			for _, text := range warnings {
+			for _, text := range append(warnings, client.TopicWarnings(cmd.Context())...) {
 				t.warn(text)
 			}
 

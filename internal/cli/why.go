@@ -33,6 +33,10 @@ means that the lock is free or its holder seems dead.`,
 				return err
 			}
 
+			for _, text := range client.TopicWarnings(cmd.Context()) {
+				t.warn(text)
+			}
+
 			var warnings sync.Once
 			return t.each(jobs, func(j catalog.Job) error {
 				result, err := diagnose.Why(cmd.Context(), client, j.Spec.Name, at, t.commandLine)

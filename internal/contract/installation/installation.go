@@ -28,6 +28,8 @@ const (
 	LayerVariable = "SOLOTICK_DISCOVER_LAYER"
 	// TopicVariable enables alerts. Its value is the ARN of an SNS topic.
 	TopicVariable = "SOLOTICK_ALERT_TOPIC"
+	// EmailVariable lists the addresses that the observer subscribes to that topic again, separated by spaces.
+	EmailVariable = "SOLOTICK_ALERT_EMAIL"
 	// CommandVariable holds the prefix of the commands that alerts suggest, such as "solotick
 	// --stack shop".
 	CommandVariable = "SOLOTICK_COMMAND"

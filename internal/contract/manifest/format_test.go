@@ -19,6 +19,6 @@ func TestStoredFormatOfManifest(t *testing.T) {
 			"event": {"a": 2}, "disabled": true, "observer": "o", "observer_rule": "r", "observer_schedule": "c",
 			"no_metrics": true, "alert_after": 3, "invalid": "problem"
 		}],
-		"version": "v1", "alerts": "topic", "retention": 4
+		"version": "v1", "alerts": "topic", "topic": "arn", "retention": 4
 	}`)
 }

@@ -28,6 +28,8 @@ type Manifest struct {
 	// Alerts is the name of the observer that publishes the jobs' alerts as events. It is empty
 	// unless the stack calls NewMonitoring.
 	Alerts string `json:"alerts,omitempty"`
+	// Topic is the ARN of the SNS topic that receives the alerts, or empty if it is unknown.
+	Topic string `json:"topic,omitempty"`
 	// Retention is how long the history is kept. Only `solotick up` sets it, because the local
 	// retention depends on --speed.
 	Retention time.Duration `json:"retention,omitempty"`

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	metrictypes "github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/contract/installation"
+	"github.com/solotick/solotick/internal/monitor/alert"
 	"github.com/solotick/solotick/internal/monitor/discovery"
 )
 
@@ -75,10 +75,9 @@ func (s *Stack) TopicRemedies(awsCommand func(words ...string) string) (remedies
 		case managedKey:
 			cause = "CloudWatch and other accounts cannot use its key, alias/aws/sns. Use a customer managed key (see docs/permissions.md#alert-topic)"
 		case unconfirmed:
-			cause = "its subscription is pending. Confirm the email that SNS sent, or subscribe again (see docs/alerts.md#add-or-restore-an-email-subscription)"
+			cause = alert.Unconfirmed.Remedy(topic, awsCommand)
 		default:
-			cause = "it has no subscription. Run this command with your email address, and confirm the email: " +
-				awsCommand("sns", "subscribe", "--topic-arn", topic, "--protocol", "email", "--notification-endpoint", "ADDRESS")
+			cause = alert.Unsubscribed.Remedy(topic, awsCommand)
 		}
 		remedies = append(remedies, "the topic "+topic+" reaches no subscriber, because "+cause)
 	}
@@ -180,31 +179,7 @@ func (s *Stack) readTopic(ctx context.Context, topic arn.ARN) (topicState, error
 		hasManagedKey: strings.HasSuffix(out.Attributes["KmsMasterKeyId"], "alias/aws/sns"),
 		inAccount:     topic.AccountID == s.account.AccountID,
 	}
-	state.fault, err = s.readSubscriptions(ctx, topic.String())
+	audience, err := alert.ReadAudience(ctx, s.AWS.SNS, topic.String())
+	state.fault = map[alert.Audience]topicFault{alert.Unconfirmed: unconfirmed, alert.Unsubscribed: noSubscriber}[audience]
 	return state, err
-}
-
-// readSubscriptions returns why a topic has no subscriber. It lists the subscriptions, because the
-// counts in the topic's attributes lag behind them.
-func (s *Stack) readSubscriptions(ctx context.Context, topic string) (topicFault, error) {
-	fault := noSubscriber
-	in := &sns.ListSubscriptionsByTopicInput{TopicArn: &topic}
-	for pages := sns.NewListSubscriptionsByTopicPaginator(s.AWS.SNS, in); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			return noFault, err
-		}
-
-		for _, subscription := range page.Subscriptions {
-			// An inactive subscription has "PendingConfirmation" or "Deleted" instead of an ARN.
-			id := aws.ToString(subscription.SubscriptionArn)
-			if arn.IsARN(id) {
-				return noFault, nil
-			}
-			if id == "PendingConfirmation" {
-				fault = unconfirmed
-			}
-		}
-	}
-	return fault, nil
 }

@@ -63,6 +63,9 @@ type Account struct {
 	// OnPublish, if set, receives each message instead of Messages.
 	OnPublish func(Message)
 
+	// Subscriptions has the state of each address that is subscribed to the topic, such as [Confirmed].
+	Subscriptions map[string]string
+
 	Messages  []Message
 	Calls     map[string]int // number of requests for each API operation
 	Throttled int
@@ -79,7 +82,7 @@ type Account struct {
 func New() *Account {
 	a := &Account{
 		Functions: map[string]Object{}, Rules: map[string]Object{}, Schedules: map[string]Object{},
-		Calls: map[string]int{}, used: map[string]int{}, failing: map[string]string{},
+		Calls: map[string]int{}, used: map[string]int{}, failing: map[string]string{}, Subscriptions: map[string]string{},
 	}
 	a.Cloud = &cloud.Account{Lambda: asyncFunctions{a}, Stack: Stack, Manifest: func() manifest.Manifest { return manifest.Manifest{} }}
 	a.Next = a.Cloud
