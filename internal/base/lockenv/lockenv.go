@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime/debug"
+	"slices"
 	"strings"
 )
 
@@ -82,9 +82,12 @@ const SendVariable = "SOLOTICK_SEND"
 // key, which no flag or file can replace.
 func IsLocalRun() bool { return os.Getenv("AWS_SECRET_ACCESS_KEY") == "local" }
 
-// IsTest reports whether `go test` has built this program. Unlike testing.Testing, it does not link package testing into
-// deployed functions. The second comparison is for a module whose own name ends in ".test".
-func IsTest() bool {
-	info, ok := debug.ReadBuildInfo()
-	return ok && strings.HasSuffix(info.Path, ".test") && info.Path != info.Main.Path
+// IsTest reports whether this program is a test, even during its initialization. Unlike testing.Testing, it does not link
+// package testing into deployed functions. The build information cannot tell, because a main package's test copies it.
+func IsTest() bool { return isTestCommand(os.Args) }
+
+// isTestCommand relies on the flags that `go test` always passes, or on the default name of a compiled test.
+func isTestCommand(args []string) bool {
+	isTestFlag := func(arg string) bool { return strings.HasPrefix(arg, "-test.") }
+	return slices.ContainsFunc(args, isTestFlag) || len(args) > 0 && strings.HasSuffix(args[0], ".test")
 }
