@@ -24,6 +24,7 @@ var maskedTexts = []string{
 
 	"", "disk full", "é\xff", "why? key=7", "mail me@example.com at 10:30",
 	"http://db:80/users/me@example.com", "http://db:8080?to=me@example.com", "http://[::1]:80/@me",
+	"postgres://db:5432/shop?user=me@corp", "['postgres://db:5432/shop','me@example.com']",
 	"ssh://git@example.com:22/a", "file:///C:/a@b", "['http://db:80','me@example.com']",
 	"/a?pageToken=7&next_token=8&sort_key=id&monkey=1&token=&tokens=9",
 	`repeated; the key is "a\"?key=7"`, `repeated; the token is "/a?token=7"`, `invalid; the cursor is "ftp://a:b@c"`,
@@ -53,7 +54,7 @@ func TestMaskReplacesOnlySecrets(t *testing.T) {
 }
 
 func TestMaskReplacesUnescapedPassword(t *testing.T) {
-	for _, password := range []string{"p@ss", "a/b+c=", "/ab+c=", "7/b+c=", "1#a?b", "a:b[c]'d", "12345", "pässword", "a&key=b"} {
+	for _, password := range []string{"p@ss", "a/b+c=", "/ab+c=", "7/b+c=", "1#a?b", "a:b[c]'d", "12345", "pässword", "a&key=b", "12345/rest", "p@ss/rest"} {
 		if got := Mask("postgres://app:" + password + "@db/shop"); got != "postgres://app:***@db/shop" {
 			t.Errorf("password %q: got %q", password, got)
 		}
