@@ -20,8 +20,11 @@ type tlsServer struct {
 	port  string // on loopback
 }
 
+// pooledRole is the role that the role's script creates for a server's second database.
+const pooledRole = "jobs_staging"
+
 const accessRules = `local all postgres,admin trust
-hostssl all jobs 127.0.0.1/32 scram-sha-256
+hostssl all jobs,` + pooledRole + ` 127.0.0.1/32 scram-sha-256
 `
 
 // startTLSServer starts a server with the role admin. As on RDS, that role is not a superuser.
@@ -64,12 +67,12 @@ client_tls_key_file = data/server.key
 server_tls_sslmode = require
 `
 
-// startPooler starts PgBouncer for the role jobs. The resulting URL has a name that only the pooler knows.
+// startPooler starts PgBouncer for pooledRole. The resulting URL has a name that only the pooler knows.
 func (s *tlsServer) startPooler(database, password string) (url string) {
 	s.Helper()
 	const alias = "through_pooler"
 	port := s.freePort()
-	s.save("users", `"jobs" "`+password+`"`+"\n")
+	s.save("users", `"`+pooledRole+`" "`+password+`"`+"\n")
 	s.save("pgbouncer.ini", fmt.Sprintf(poolerSettings, alias, s.port, database, port))
 
 	program := s.sh("PATH=$PATH:/usr/sbin; command -v pgbouncer || { echo 'install PgBouncer' >&2; exit 1; }")
