@@ -2,6 +2,7 @@ package cdk
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
@@ -47,6 +48,7 @@ const routingURL = "https://github.com/solotick/solotick/blob/main/docs/alerts.m
 
 // sendAlerts makes the observer publish its jobs' alerts to the topic.
 func (o *Observer) sendAlerts(topic awssns.ITopic, command string) {
+	o.topic = topic
 	o.Lambda.AddEnvironment(jsii.String(installation.TopicVariable), topic.TopicArn(), nil)
 	o.Lambda.AddEnvironment(jsii.String(installation.CommandVariable), &command, nil)
 	topic.GrantPublish(o.Lambda)
@@ -59,6 +61,19 @@ func (o *Observer) sendAlerts(topic awssns.ITopic, command string) {
 	for _, j := range o.jobs {
 		j.alertsFrom = o
 	}
+}
+
+// keepSubscribed makes the observer subscribe addresses to its topic again. It can subscribe nothing else, because a
+// subscriber reads the jobs' errors.
+func (o *Observer) keepSubscribed(addresses ...string) {
+	o.Lambda.AddEnvironment(jsii.String(installation.EmailVariable), jsii.String(strings.Join(addresses, " ")), nil)
+
+	topic := &[]*string{o.topic.TopicArn()}
+	o.Lambda.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{Actions: jsii.Strings("sns:ListSubscriptionsByTopic"), Resources: topic}))
+	o.Lambda.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
+		Actions: jsii.Strings("sns:Subscribe"), Resources: topic,
+		Conditions: &map[string]any{"StringEquals": map[string]any{"sns:Protocol": "email", "sns:Endpoint": addresses}},
+	}))
 }
 
 // publishAlerts makes the observer publish each alert as an event with the function's tag. It can read

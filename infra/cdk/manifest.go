@@ -54,6 +54,7 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 		j.inManifest = true
 		if o := j.alertsFrom; o != nil && sameStack(scope, o.Construct) { // a reference to another stack could form a cycle
 			m.Alerts = *o.Lambda.FunctionName()
+			m.Topic = *o.topic.TopicArn()
 		}
 	}
 

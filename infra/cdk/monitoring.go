@@ -29,6 +29,9 @@ type MonitoringProps struct {
 	// with its KeyArn, so that the observer can publish. For the policies of an imported topic and
 	// key, see "Imported resources" in the package comment.
 	Topic awssns.ITopic
+	// AlertEmail is an address that you have subscribed to Topic. Once a day, if Topic has no confirmed
+	// subscription, the observer subscribes that address again, and SNS asks it to confirm.
+	AlertEmail string
 	// Command is the command prefix in alerts and alarms. The default is "solotick --stack
 	// NAME --region REGION", which requires [NewManifest] in the same stack.
 	Command string
@@ -72,6 +75,9 @@ func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps
 	m = &Monitoring{Construct: constructs.NewConstruct(scope, jsii.String(id)), topic: p.Topic, command: p.Command}
 	p.Observer.sendAlerts(p.Topic, p.Command)
 	p.Observer.publishAlerts(p.AlertTag)
+	if p.AlertEmail != "" {
+		p.Observer.keepSubscribed(p.AlertEmail)
+	}
 	m.Dashboard = m.dashboard(p.Observer)
 	m.addObserverAlarms(p.Observer)
 	grantAlarms(p.Topic, stack)

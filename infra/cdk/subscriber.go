@@ -15,7 +15,12 @@ const noSubscriber = `nobody would receive the jobs' alerts: call AddSubscriptio
 
 // subscriberCheck is an aspect that blocks a deployment if the app subscribes nothing to a topic. It adds an
 // annotation, because a failed validation would also block `cdk ls`, `bootstrap` and `destroy`.
-type subscriberCheck struct{ topic awssns.ITopic }
+//
+// It also tells the observer the topic's email addresses, which the app adds after [NewDeployment] has returned.
+type subscriberCheck struct {
+	topic    awssns.ITopic
+	observer *Observer
+}
 
 // Visit implements awscdk.IAspect.
 func (c *subscriberCheck) Visit(node constructs.IConstruct) {
@@ -29,6 +34,24 @@ func (c *subscriberCheck) Visit(node constructs.IConstruct) {
 	if !slices.ContainsFunc(all, c.isSubscription) && !slices.ContainsFunc(all, c.isChatChannel) {
 		awscdk.Annotations_Of(c.topic).AddError(new(noSubscriber))
 	}
+	if addresses := c.addresses(all); len(addresses) > 0 {
+		c.observer.keepSubscribed(addresses...)
+	}
+}
+
+// addresses returns the email addresses that get every message. It omits a subscription with a filter or a condition,
+// which the observer would not apply, and one in another stack, whose values could form a cycle.
+func (c *subscriberCheck) addresses(all []constructs.IConstruct) (addresses []string) {
+	for _, node := range all {
+		s, ok := node.(awssns.CfnSubscription)
+		if !ok || !c.isSubscription(s) || *s.Protocol() != "email" || s.Endpoint() == nil {
+			continue
+		}
+		if s.FilterPolicy() == nil && s.CfnOptions().Condition() == nil && sameStack(s, c.topic) {
+			addresses = append(addresses, *s.Endpoint())
+		}
+	}
+	return addresses
 }
 
 func (c *subscriberCheck) isSubscription(node constructs.IConstruct) bool {

@@ -1,7 +1,9 @@
 package cdk_test
 
 import (
+	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
@@ -48,6 +50,39 @@ func TestDefaultTopicRequiresSubscriber(t *testing.T) {
 
 			if got := annotations(w.stack, "error"); len(got) != test.errors {
 				t.Errorf("got the errors %q, want %d", got, test.errors)
+			}
+		})
+	}
+}
+
+func TestObserverMaySubscribeOnlyAddressesOfDefaultTopic(t *testing.T) {
+	for name, test := range map[string]struct {
+		ownTopic  bool
+		subscribe func(awssns.ITopic)
+		want      int
+	}{
+		"email":            {false, subscribeEmail, 1},
+		"chat channel":     {false, addSlackChannel, 0},
+		"the user's topic": {true, subscribeEmail, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, p := emptyWorld(t)
+			p.Jobs = p.Jobs[1:2]
+			if test.ownTopic {
+				p.Topic = awssns.NewTopic(w.stack, new("Shared"), nil)
+			}
+			test.subscribe(w.deployment(p).Topic)
+
+			text, err := json.Marshal(w.template().ToJSON())
+			if err != nil {
+				t.Fatal(err)
+			}
+			for part, want := range map[string]int{
+				`"SOLOTICK_ALERT_EMAIL":"you@example.com"`: test.want, `"sns:Subscribe"`: test.want, `"sns:ListSubscriptionsByTopic"`: test.want, `\"topic\":`: 1,
+			} {
+				if got := strings.Count(string(text), part); got != want {
+					t.Errorf("%s occurs %d times, want %d", part, got, want)
+				}
 			}
 		})
 	}

@@ -74,7 +74,7 @@ func (s stack) addShared(stub string) error {
 	if err != nil {
 		return err
 	}
-	observer, err := s.addMonitoring(stub, locks, bus)
+	observer, topic, err := s.addMonitoring(stub, locks, bus)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (s stack) addShared(stub string) error {
 	s.output(installation.VersionOutput, jsii.String(installation.Version))
 	parts, err := manifest.Manifest{
 		Table: manifest.Table{Name: installation.Name, PartitionKey: cdk.PartitionKey, SortKey: cdk.SortKey, TTLAttribute: cdk.TTLAttribute},
-		Bus:   installation.Name,
+		Bus:   installation.Name, Topic: topic,
 	}.Parameters(installation.Name)
 	if err != nil {
 		return err
@@ -119,14 +119,14 @@ func (s stack) addTable(after ...constructs.IDependable) (awscdk.CfnResource, *c
 	return table, locks, err
 }
 
-func (s stack) addMonitoring(stub string, locks *cdk.LockTable, bus awsevents.IEventBus) (awslambda.Function, error) {
+func (s stack) addMonitoring(stub string, locks *cdk.LockTable, bus awsevents.IEventBus) (_ awslambda.Function, topicARN string, _ error) {
 	layer := s.scope.FormatArn(&awscdk.ArnComponents{Service: jsii.String("lambda"), Resource: jsii.String("layer:" + installation.Name)})
 	observer, err := cdk.NewObserver(s.scope, "Observer", &cdk.ObserverProps{
 		Code: stub, Locks: locks, Bus: bus, DiscoverLayer: *layer,
 		Hosting: cdk.Hosting{Architecture: awslambda.Architecture_X86_64(), Removable: true},
 	})
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	function := resource(observer.Lambda)
 	function.AddPropertyOverride(jsii.String("FunctionName"), installation.Observer)
@@ -142,15 +142,15 @@ func (s stack) addMonitoring(stub string, locks *cdk.LockTable, bus awsevents.IE
 		Default:     installation.DefaultAlertTag, MaxLength: jsii.Number(128),
 	})
 	monitoring, err := cdk.NewMonitoring(s.scope, "Monitoring", &cdk.MonitoringProps{
-		Observer: observer, Topic: topic, Command: "solotick --region " + *s.scope.Region(), AlertTag: *tag.ValueAsString(),
+		AlertEmail: *s.topic.ifSet("", email).ToString(), // the user's topic has its own subscribers
+		Observer:   observer, Topic: topic, Command: "solotick --region " + *s.scope.Region(), AlertTag: *tag.ValueAsString(),
 	})
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	s.output(installation.DashboardOutput, monitoring.Dashboard.DashboardName())
 	addTableAlarm(monitoring, observer)
-	s.routeAlerts(topic, observer.Lambda, monitoring.Alarms)
-	return observer.Lambda, nil
+	return observer.Lambda, s.routeAlerts(topic, observer.Lambda, monitoring.Alarms), nil
 }
 
 // addProbe adds temporary resources, and a function whose role has only the lock policy under

@@ -12,8 +12,9 @@ import (
 )
 
 // routeAlerts sends the alerts to the user's topic, if there is one. Alarms go to both topics, so
-// that they can report a topic that rejects the alerts. Alarms contain no data from jobs.
-func (s stack) routeAlerts(own awssns.Topic, observer awslambda.Function, alarms []awscloudwatch.Alarm) {
+// that they can report a topic that rejects the alerts. Alarms contain no data from jobs. It returns the
+// ARN of the topic that gets the alerts.
+func (s stack) routeAlerts(own awssns.Topic, observer awslambda.Function, alarms []awscloudwatch.Alarm) string {
 	topic := s.topic.ifSet(s.topic.value, own.TopicArn()).ToString()
 	observer.AddEnvironment(jsii.String(installation.TopicVariable), topic, nil)
 	s.allowTopic(observer.Role())
@@ -24,6 +25,7 @@ func (s stack) routeAlerts(own awssns.Topic, observer awslambda.Function, alarms
 	}
 	s.publish(installation.TopicOutput, installation.TopicParameter, topic)
 	s.output(installation.StackTopicOutput, own.TopicArn())
+	return *topic
 }
 
 // allowTopic lets a role publish to the user's topic, even if the topic is encrypted.
