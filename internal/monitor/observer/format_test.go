@@ -32,6 +32,7 @@ func installedOn(t *testing.T, table stored.Table) (*Observer, *installationJobs
 	variables := map[string]string{
 		"AWS_LAMBDA_FUNCTION_NAME": installation.Observer,
 		installation.LayerVariable: "layer", installation.TopicVariable: "topic", installation.AlertBusVariable: "bus",
+		installation.EmailVariable: "you@example.com",
 	}
 	o, err := New(func(name string) string { return variables[name] }, app, table.Client)
 	if err != nil {
@@ -124,4 +125,23 @@ func TestStoredFormatOfMarks(t *testing.T) {
 	}
 
 	stored.Values(t, map[string]string{"the observer is not allowed to invoke ": deniedPrefix})
+}
+
+func TestStoredFormatOfSubscriptionTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const key = "ALERT#solotick-observer#subscription"
+		first := stored.Item{"pk": key, "sk": "first", "until": 946684800000}
+
+		written := stored.NewTable(t)
+		o, _ := installedOn(t, written)
+		if due, err := o.email.isDue(t.Context()); due || err != nil {
+			t.Errorf("without items: got %t, %v, want no check", due, err)
+		}
+		written.Want(stored.Item{"pk": key, "sk": "day", "until": 946770900000}, first)
+
+		o, _ = installedOn(t, stored.NewTable(t, stored.Item{"pk": key, "sk": "day", "until": 946684800000}, first))
+		if due, err := o.email.isDue(t.Context()); !due || err != nil {
+			t.Errorf("after the day's turn: got %t, %v, want a check", due, err)
+		}
+	})
 }
