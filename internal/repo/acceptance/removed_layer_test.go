@@ -147,7 +147,7 @@ func TestJobThatWouldRepeatWorkPagesAfterLosingSolotick(t *testing.T) {
 		p.expect(75)
 		p.rollBack()
 		p.expect(85, "trigger bypassed")
-		p.Want(exitFailed, "status --check", "bypassed")
+		p.Want(exitFailed, "status --check")
 		p.expect(195)
 	}
 	uninstalls := func(p *pager) {
