@@ -22,6 +22,23 @@ type itemNews struct {
 	retry     []health.Step // the remedy for the newest tick of skips
 	sameState bool          // the job has no new state or problem, so the items are the alert's subject
 	failed    []health.Item // set if the job has become failing or overdue
+
+	pending   health.Entry // an outbox's skipped rows, which skips omits
+	failedRow string       // an outbox's advice for the first failed item
+}
+
+func (news itemNews) hasSkips() bool { return news.skips.New > 0 || news.pending.Pending }
+
+// summary counts the skipped items.
+func (news itemNews) summary() string {
+	var parts []string
+	if news.skips.New > 0 {
+		parts = append(parts, skipReason(news.skips.New, news.skips.Items))
+	}
+	if news.pending.Pending {
+		parts = append(parts, news.pending.Text())
+	}
+	return strings.Join(parts, "; ")
 }
 
 // withItems sets the items that the next alert mentions: skipped items that are not yet reported, and the
@@ -39,15 +56,25 @@ func (r Record) withItems(o Observation, before State, now time.Time) Record {
 			r.SkippedThrough = max(o.Lock.Tick.UnixMilli(), 0)
 		}
 		// Report no skips if they only repeat recently reported keys.
+		reported := r.knownKeys()
 		r, news.skips = r.withoutKnownSkips(news.skips, o, now)
+		if o.Lock.Outbox.Exists() {
+			news = news.forOutbox(o, reported)
+		}
 		news.retry = r.retrySteps(o, news.skips.Items)
 	}
 	startsFailing := !news.sameState && (r.State == Failing || r.State == Overdue)
 	if startsFailing {
 		news.failed = health.FailedItems(o.Lock, now)
 	}
+	if len(news.failed) > 0 && o.Lock.Outbox.Exists() {
+		news.failedRow = health.FailedRowAdvice(o.Lock, news.failed[0])
+	}
+
+	r.rows = o.RowCounts(formatTime)
+	r.covers = r.covers && !o.Lock.Outbox.Exists()
 	r.items = nil
-	if news.skips.New > 0 || len(news.failed) > 0 {
+	if news.hasSkips() || len(news.failed) > 0 {
 		r.items = &news
 	}
 	return r
@@ -59,7 +86,7 @@ func (r Record) withItems(o Observation, before State, now time.Time) Record {
 func (r Record) retrySteps(o Observation, items []events.SkippedItem) []health.Step {
 	ticks := ticksOf(items)
 	for _, entry := range o.entriesLeftBehind(health.KindSkippedItems) {
-		if len(ticks) == 0 || !entry.Includes(ticks[0]) {
+		if len(ticks) == 0 || !entry.Includes(ticks[0]) || entry.Pending {
 			continue
 		}
 		// If a single tick's list is full, this check may not have read how many items it omits. That
@@ -113,8 +140,7 @@ const (
 // For example, key "a" was reported an hour ago. Another skip of "a" is held back. A later skip of "b" is reported
 // immediately, with a count of 2.
 func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Time) (Record, health.Skips) {
-	hashes, _ := base64.RawURLEncoding.DecodeString(r.SkippedKeys) // a key that is lost is only reported again
-	known := itemloop.KeySet(hashes)
+	known := r.knownKeys()
 	keysUnlisted := skips.New > 0 && len(skips.Items) == 0 // an unlisted key may be new
 	isNew := func(item events.SkippedItem) bool { return !known.Has(item.Key) }
 	hasNewKey := keysUnlisted || slices.ContainsFunc(skips.Items, isNew)
@@ -139,6 +165,11 @@ func (r Record) withoutKnownSkips(skips health.Skips, o Observation, now time.Ti
 	r.SkipsReported = now.UnixMilli()
 	r.SkippedAgain = 0
 	return r, skips
+}
+
+func (r Record) knownKeys() itemloop.KeySet {
+	hashes, _ := base64.RawURLEncoding.DecodeString(r.SkippedKeys) // a key that is lost is only reported again
+	return itemloop.KeySet(hashes)
 }
 
 // heldBackItems returns the unreported items that the lock item still lists, except those in skips.Items.
@@ -175,12 +206,12 @@ func (r Record) NeedsAlert(before Record) bool {
 // are the subject if the job's state has not changed. Otherwise they only extend the reason.
 func (r Record) changeWithoutNotices() (_ State, reason string) {
 	switch {
-	case r.items == nil || r.items.skips.New == 0:
+	case r.items == nil || !r.items.hasSkips():
 		return r.State, r.Reason
 	case r.items.sameState:
-		return withSkips, skipReason(r.items.skips.New, r.items.skips.Items)
+		return withSkips, r.items.summary()
 	}
-	return r.State, r.Reason + "; " + skipReason(r.items.skips.New, r.items.skips.Items)
+	return r.State, r.Reason + "; " + r.items.summary()
 }
 
 // skipReason summarizes n skipped items, of which listed holds the newest. T is the newest listed tick:
@@ -214,8 +245,8 @@ func ticksOf(items []events.SkippedItem) (ticks []time.Time) {
 	return ticks
 }
 
-// describeItems returns up to two paragraphs: the skipped items with the steps that retry them, and the
-// first failed item with the command that skips it. It returns "" if the alert lists no items.
+// describeItems returns up to three paragraphs: the skipped items with the steps that retry them, an outbox's pending
+// rows, and the first failed item with its advice. It returns "" if the alert lists no items.
 func (t Topic) describeItems(r Record, escape func(string) string) string {
 	if r.items == nil {
 		return ""
@@ -227,7 +258,14 @@ func (t Topic) describeItems(r Record, escape func(string) string) string {
 			b.WriteString(t.describeStep(step, escape))
 		}
 	}
-	if len(r.items.failed) > 0 {
+	if r.items.pending.Pending {
+		b.WriteString(describePending(r.items.pending, escape))
+	}
+
+	switch {
+	case r.items.failedRow != "":
+		b.WriteString("\n" + escape(r.items.failedRow) + "\n")
+	case len(r.items.failed) > 0:
 		item := r.items.failed[0]
 		fmt.Fprintf(&b, "\n%s\n", escape(cut.Middle(fmt.Sprintf("The last run failed at item %q.", item.Key), maxLine/4)))
 		skip := health.Step{Text: health.SkipAdvice("that item"), Args: append([]string{"progress", r.Name()}, item.SkipFlags()...)}

@@ -60,10 +60,13 @@ func (e Entry) groupedWith(earlier Entry) Entry {
 }
 
 // skipsByTick returns an entry for each tick that has skipped items, oldest first. The items come from the
-// ledger and the lock item, or else from the history.
+// ledger and the lock item, or else from the history. They omit [Report.PendingRows].
 func (r Report) skipsByTick() []Entry {
 	byTick := map[int64]Entry{}
 	for _, item := range SkippedItems(r.Lock) {
+		if isStanding(item) && keepsRows(r.Lock) {
+			continue
+		}
 		e := byTick[item.Tick.UnixMilli()]
 		e.Last = item.Tick
 		e.Level = Incomplete
@@ -78,7 +81,7 @@ func (r Report) skipsByTick() []Entry {
 		}
 	}
 
-	if items := r.past.skipped; len(items) > 0 {
+	if items := slices.DeleteFunc(slices.Clone(r.past.skipped), isStanding); len(items) > 0 {
 		tick := items[0].Tick
 		if _, listed := byTick[tick.UnixMilli()]; !listed {
 			// These items must not change the job's health, because status does not read the history.

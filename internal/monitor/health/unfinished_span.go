@@ -18,7 +18,7 @@ func (r Report) closableSpan(ticks []time.Time, others []Entry) (span Entry) {
 		return span
 	}
 
-	others = slices.Concat(others, r.UnprovenTicks())
+	others = slices.DeleteFunc(slices.Concat(others, r.UnprovenTicks()), func(e Entry) bool { return e.Pending })
 	for i, tick := range ticks {
 		closure := Closure{First: tick, Last: ticks[0], At: r.at}
 		if slices.ContainsFunc(others, closure.overlaps) {
@@ -52,7 +52,7 @@ func (e Entry) skippedTicks() (ticks []time.Time) {
 // unless a later tick may have handled the items, or no retry can.
 func (r Report) withSkipsToClose(e Entry, others []Entry) Entry {
 	ticks := e.skippedTicks()
-	if !e.mayBeHandled() && !e.delisted {
+	if !e.mayBeHandled() && !e.delisted && !e.outbox.Exists() {
 		others = append(slices.Clip(others), e.only(e.Last))
 		ticks = ticks[1:]
 	}
@@ -67,12 +67,15 @@ func (r Report) withSkipsToClose(e Entry, others []Entry) Entry {
 	return e
 }
 
-// closeSkipsStep returns the step that closes ticks with skipped items. The entry must be delisted or have skipsToClose.
+// closeSkipsStep returns the step that closes ticks with skipped items. The entry must be delisted, belong to an
+// outbox or have skipsToClose.
 func (e Entry) closeSkipsStep(job string) Step {
 	const delisted = "The job no longer lists these items, so a retry cannot handle them. "
 	text := "After that retry, close the earlier ticks, unless their work differs."
 	wanted := e.Count
 	switch {
+	case e.outbox.Exists():
+		text = noRetryNeeded
 	case e.delisted && e.Count > 1:
 		text = delisted + "If none of these ticks still needs their work, close the ticks."
 	case e.delisted:
@@ -97,10 +100,10 @@ func (e Entry) closeSkipsStep(job string) Step {
 }
 
 // CloseDelistedStep returns the step that closes the skipped items of a tick, together with the other ticks that skipped
-// the same items. It reports false unless a retry has found that the job no longer lists them.
+// the same items. It reports false unless a retry has found that the job no longer lists them, or the job is an outbox.
 func (l List) CloseDelistedStep(job string, tick time.Time) (_ Step, found bool) {
 	for _, e := range l.All() {
-		if e.delisted && e.Includes(tick) {
+		if (e.delisted || (e.Kind == KindSkippedItems && e.outboxSteps(job) != nil)) && e.Includes(tick) {
 			return e.closeSkipsStep(job), true
 		}
 	}

@@ -41,7 +41,7 @@ func incompleteIn(r health.Report) (incomplete []incompleteTick) {
 		switch {
 		case e.Kind == health.KindIgnoredError:
 			of(e.Last).ignoredError = true
-		case e.Kind == health.KindSkippedItems && !e.Open:
+		case e.Kind == health.KindSkippedItems && !e.Open && !r.Lock.Outbox.Exists(): // an outbox has no interval
 			of(e.Last).unrecorded = e.Unrecorded
 			for _, item := range e.Items { // several ticks can share an entry
 				l := of(item.Tick)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/base/itemloop"
+	"github.com/solotick/solotick/internal/monitor/health"
 )
 
 // SkipCount describes the length of a list of skipped items, which holds only the newest.
@@ -20,14 +21,18 @@ func SkipCount(items []events.SkippedItem) string {
 	}
 }
 
-// Skipped lists the keys and reasons of skipped items on one line. It returns "" for an empty list.
+// Skipped lists the keys and reasons of skipped items on one line; see [health.FewRows]. It returns "" for an empty list.
 func Skipped(items []events.SkippedItem) string {
 	if len(items) == 0 {
 		return ""
 	}
-	list := make([]string, len(items))
-	for i, item := range items {
-		list[i] = fmt.Sprintf("%s (%s)", Quote(item.Key), Clean(item.Reason))
+
+	var list []string
+	for _, item := range health.FewRows(items) {
+		list = append(list, fmt.Sprintf("%s (%s)", Quote(item.Key), Clean(item.Reason)))
+	}
+	if omitted := len(items) - len(list); omitted > 0 {
+		list = append(list, fmt.Sprintf("and %d more", omitted))
 	}
 	return "skipped " + SkipCount(items) + ": " + strings.Join(list, ", ")
 }

@@ -99,7 +99,7 @@ func lacks(r health.Report) string {
 }
 
 func describe(e health.Entry) string {
-	if len(e.Items) > 0 && e.Count == 1 && e.Unrecorded == 0 {
+	if len(e.Items) > 0 && e.Count == 1 && e.Unrecorded == 0 && !e.Pending {
 		return show.Skipped(e.Items)
 	}
 	return e.Text()
