@@ -5,11 +5,15 @@ package starter
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/solotick/solotick/internal/base/shell"
 	"github.com/solotick/solotick/internal/repo/readme"
 )
+
+// variantTests is a variant's copy of main_test.go, which another package can import.
+const variantTests = "crash.go"
 
 // A variant is a copy of a job in the guide's project, with one edit.
 type variant struct {
@@ -40,26 +44,34 @@ func variants() []variant {
 	}
 }
 
-// plantMistakes runs the crash test of each variant. One binary has all variants, because a link takes longer
-// than most of these tests.
 func (u *user) plantMistakes() {
 	u.addTotals()
+	u.testVariants("shop", variants())
+}
+
+var testName = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
+
+// testVariants runs the generated tests of each variant. One binary has all variants, because a link takes longer
+// than most of these tests.
+func (u *user) testVariants(module string, variants []variant) {
 	u.Cleanup(func() { u.removeAll("variants") })
 
 	var imports, tests strings.Builder
-	for i, v := range variants() {
-		fmt.Fprintf(&imports, "import v%d %q\n", i, "shop/"+u.copyJob(i, v))
-		fmt.Fprintf(&tests, "func Test%[1]d(t *testing.T) { v%[1]d.TestACrashAtEachRequest(t) }\n", i)
+	for i, v := range variants {
+		fmt.Fprintf(&imports, "import v%d %q\n", i, module+"/"+u.copyJob(i, v))
+		for _, name := range testName.FindAllStringSubmatch(u.read(v.dir(i)+"/"+variantTests), -1) {
+			fmt.Fprintf(&tests, "func Test%[1]d_%[2]s(t *testing.T) { v%[1]d.%[2]s(t) }\n", i, name[1])
+		}
 	}
 	u.save("variants/all_test.go", "package variants\nimport \"testing\"\n"+imports.String()+tests.String())
 	binary := filepath.Join(u.TempDir(), "variants.test")
 	u.sh(shell.Line("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", binary, "./variants"))
 
-	for i, v := range variants() {
+	for i, v := range variants {
 		u.subtest(v.name, func(u *user) {
 			u.Parallel()
 			u.dir = filepath.Join(u.dir, v.dir(i))
-			test := shell.Line(binary, "-test.v", fmt.Sprintf("-test.run=^Test%d$", i))
+			test := shell.Line(binary, "-test.v", "-test.failfast", fmt.Sprintf("-test.run=^Test%d_", i))
 
 			if v.symptom != "" {
 				u.wantFailure(test, v.symptom)
@@ -74,19 +86,21 @@ func (v variant) dir(number int) string {
 	return fmt.Sprintf("variants/v%d/functions/%s", number, v.job)
 }
 
-// copyJob creates a variant's package, beside the SQL files that its test reads. It returns the package's directory.
+// copyJob creates a variant's package, beside any SQL files that its test reads. It returns the package's directory.
 func (u *user) copyJob(number int, v variant) string {
 	u.Helper()
 	copies := map[string]string{}
 	for name, text := range read(u.T, filepath.Join(u.dir, "functions", v.job)) {
-		importable := strings.Replace(name, "main_test.go", "crash.go", 1)
+		importable := strings.Replace(name, "main_test.go", variantTests, 1)
 		copies[importable] = strings.Replace(text, "package main\n", "package variant\n", 1)
 	}
-	for name, text := range read(u.T, filepath.Join(u.dir, schemaDir)) {
-		copies["../../"+schemaDir+"/"+name] = text
-	}
-	for _, name := range []string{flagsFile, roleFile} {
-		copies["../../"+name] = u.read(name)
+	if existing(u.dir).has(roleFile) {
+		for name, text := range read(u.T, filepath.Join(u.dir, schemaDir)) {
+			copies["../../"+schemaDir+"/"+name] = text
+		}
+		for _, name := range []string{flagsFile, roleFile} {
+			copies["../../"+name] = u.read(name)
+		}
 	}
 
 	dir := v.dir(number)
