@@ -52,7 +52,9 @@ func (u *user) synthesizeNewProject() {
 	if out := u.wantFailure(synth, "set alertEmail"); !strings.Contains(out, "minutes") {
 		u.Error("the build does not say how long it can take")
 	}
-	u.sh("(cd infra && cdk ls)")
+	if out := u.sh("(cd infra && AWS_REGION=eu-west-1 cdk ls --long)"); !strings.Contains(out, "region: us-east-1") {
+		u.Error("another shell would move the stack out of the Region of solotick new")
+	}
 
 	u.setAlertEmail()
 	u.sh(synth)

@@ -23,8 +23,8 @@ func TestLaterStepsSubscription(t *testing.T) {
 	u, _ := newDeveloper(t)
 	cfg := u.emulatorConfig()
 	topics := sns.NewFromConfig(cfg)
+	u.signIn() // the project keeps this shell's Region
 	u.sh("solotick new purge && cd purge")
-	u.signIn()
 
 	steps := regexp.MustCompile("(?s)## Deploy.*?set `(\\w+)` in `(.+?)`.*?```sh\n(.+?)\n```.*?```sh\n(solotick [^\n]* check\n.+?)\n```").FindStringSubmatch(u.read("README.md"))
 	if steps == nil {
