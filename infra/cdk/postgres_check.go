@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"net/url"
 	"os"
@@ -12,6 +13,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aws/aws-cdk-go/awscdk/v2"
 
 	"github.com/solotick/solotick/internal/base/sqldriver"
 )
@@ -29,6 +32,33 @@ func (p *DeploymentProps) checkPostgresJobs() error {
 			return fmt.Errorf("job %q needs a database: set Postgres in the stage or in DeploymentProps", j.Spec.Name)
 		case j.Function != nil && p.Postgres.inVpc():
 			return fmt.Errorf("job %q sets Function, which keeps its own network: use Entry, or name no VPC and let the database admit that function", j.Spec.Name)
+		}
+	}
+	return nil
+}
+
+// checkEndpointSecrets rejects a secret that a job would request from the VPC endpoint of another Region.
+func (p *DeploymentProps) checkEndpointSecrets(stack awscdk.Stack) error {
+	region := *stack.Region()
+	if anyToken.MatchString(region) {
+		_, region = shellEnv()
+	}
+	if !p.Postgres.CreateEndpoints || region == "" {
+		return nil
+	}
+
+	secrets := map[string]string{"DATABASE_SECRET": p.Postgres.Secret}
+	for _, j := range p.Jobs {
+		for _, name := range j.Secrets {
+			if j.Postgres {
+				secrets[name] = p.Secrets[name]
+			}
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		if other := regionOfSecret(secrets[name]); other != "" && other != region {
+			return fmt.Errorf("with CreateEndpoints, the jobs cannot read %s from %s: replicate the secret to %s, and use the replica's ARN", name, other, region)
 		}
 	}
 	return nil
@@ -57,8 +87,10 @@ func parseDatabaseURL(text string) (*url.URL, error) {
 		return nil, errors.New(`set URL to postgres://HOST:5432/NAME, without a user or a password; a project from "solotick new" has it in infra/database.go`)
 	}
 
-	if port, err := strconv.ParseUint(cmp.Or(address.Port(), "5432"), 10, 16); err != nil || port == 0 {
-		return nil, errors.New("invalid port in URL: must be between 1 and 65535")
+	for _, port := range portsOf(text) {
+		if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
+			return nil, errors.New("invalid port in URL: must be between 1 and 65535")
+		}
 	}
 
 	// pgx takes the name from any of these.
@@ -120,13 +152,14 @@ func (db *Postgres) checkAuthorities(address *url.URL) error {
 		}
 	}
 
-	host := strings.ToLower(address.Host)
-	switch {
-	case strings.Contains(host, ".rds.") && !strings.Contains(host, ".proxy-"): // a proxy has a public authority
-		return fmt.Errorf("the jobs cannot verify an RDS server yet: save RDS's certificate bundle as %s. "+
-			"In a generated project, run `go generate ./internal/jobdb`; for GovCloud or China, first change the bundle's address in that package", file)
-	case strings.Contains(host, ".supabase."):
-		return fmt.Errorf("the jobs cannot verify Supabase yet: save the certificate from its database settings as %s", file)
+	for host := range strings.SplitSeq(strings.ToLower(address.Host), ",") {
+		switch {
+		case strings.Contains(host, ".rds.") && !strings.Contains(host, ".proxy-"): // a proxy has a public authority
+			return fmt.Errorf("the jobs cannot verify an RDS server yet: save RDS's certificate bundle as %s. "+
+				"In a generated project, run `go generate ./internal/jobdb`; for GovCloud or China, first change the bundle's address in that package", file)
+		case strings.Contains(host, ".supabase."):
+			return fmt.Errorf("the jobs cannot verify Supabase yet: save the certificate from its database settings as %s", file)
+		}
 	}
 	return nil
 }

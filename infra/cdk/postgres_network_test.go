@@ -156,6 +156,44 @@ func TestPostgresEndpointsServeOnlyItsJobs(t *testing.T) {
 	}
 }
 
+func TestPostgresEndpointNeedsSecretsOfItsRegion(t *testing.T) {
+	remote := secretARN(productionAccount, "eu-west-1", "remote")
+	readBy := func(job int) func(*cdk.DeploymentProps) {
+		return func(p *cdk.DeploymentProps) {
+			p.Secrets = map[string]string{"MAIL_KEY": remote}
+			p.Jobs[job].Secrets = []string{"MAIL_KEY"}
+		}
+	}
+
+	for name, c := range map[string]struct {
+		change func(*cdk.DeploymentProps)
+		want   string
+	}{
+		"database's secret":   {func(p *cdk.DeploymentProps) { p.Postgres.Secret = remote }, "DATABASE_SECRET from eu-west-1"},
+		"job in the VPC":      {readBy(0), "replicate the secret to us-east-1"},
+		"job outside the VPC": {readBy(1), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := lookedUp(t, "Private")
+			p := w.databaseProps(someDatabase())
+			p.Postgres.CreateEndpoints = true
+			c.change(&p)
+			w.deployAndWant(p, c.want)
+		})
+	}
+}
+
+func TestPostgresAdmitsJobsToEachHostsPort(t *testing.T) {
+	w, db := lookedUp(t, "Private"), someDatabase()
+	db.URL = "postgres://a.example.com,b.example.com:6432,c.example.com:6432/shop?target_session_attrs=read-write"
+	w.mustDeploy(w.databaseProps(db))
+
+	w.wantCounts(map[string]int{"SecurityGroupIngress": 2})
+	for _, port := range []int{5432, 6432} {
+		w.has("AWS::EC2::SecurityGroupIngress", map[string]any{"FromPort": port, "ToPort": port})
+	}
+}
+
 func TestPostgresWithoutGatewayChangesNoRoute(t *testing.T) {
 	w, db := lookedUp(t, "Isolated"), someDatabase()
 	db.Subnets = ofType(awsec2.SubnetType_PRIVATE_ISOLATED)
