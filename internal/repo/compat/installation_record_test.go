@@ -18,6 +18,7 @@ import (
 // wholeTable is an installation's table, with the account's functions and the release's report on them.
 type wholeTable struct {
 	At        time.Time                         `json:"at"`
+	Email     string                            `json:"email,omitempty"` // the address for alerts
 	Functions []deployed                        `json:"functions"`
 	Table     struct{ Items []json.RawMessage } `json:"table"` // nested, so that each item takes one line
 	Status    map[string]jobState               `json:"status"`
@@ -28,6 +29,7 @@ type deployed struct {
 	Name      string `json:"name"`
 	Spec      string `json:"spec,omitempty"`
 	Go        bool   `json:"go,omitempty"`
+	Unmarked  bool   `json:"unmarked,omitempty"` // it calls Wrap, and lacks SOLOTICK_SPEC
 	Scheduler bool   `json:"scheduler,omitempty"`
 	Alias     string `json:"alias,omitempty"`
 	Items     int    `json:"items,omitempty"`
@@ -71,6 +73,10 @@ func (d *deployed) deploy(s *simulation.Installation, handled func(item string))
 	}
 	if d.Go {
 		f.Runtime = simulation.GoStart
+	}
+	if d.Unmarked {
+		f.Runtime = simulation.GoWrap
+		f.Unmarked = true
 	}
 	if !strings.Contains(d.Spec, `"after"`) {
 		f.Schedule = simulation.Hourly
@@ -140,10 +146,12 @@ func statusOf(s *simulation.Installation) map[string]jobState {
 func writeInstallation(t *testing.T) (release wholeTable) {
 	t.Helper()
 	const long = `{"finishWithin":"6h"}`
+	release.Email = "you@example.com"
 	release.Functions = []deployed{
 		{Name: "healthy"},
 		{Name: "healthy-go", Go: true, Scheduler: true, Items: 2},
 		{Name: "healthy-alias", Alias: "live"},
+		{Name: "healthy-unmarked", Unmarked: true},
 		{Name: "partitioned", Spec: `{"finishWithin":"6h","partitions":2}`, Items: 4},
 		{Name: "downstream", Spec: `{"finishWithin":"6h","after":"partitioned"}`},
 		{Name: "failing", Timeout: 900}, // its retries can take long, so it is not yet overdue
@@ -163,7 +171,7 @@ func writeInstallation(t *testing.T) (release wholeTable) {
 		{Name: "blocked"},
 	}
 
-	simulation.Run(t, simulation.Options{CLI: simulatedCLI}, func(s *simulation.Installation) {
+	simulation.Run(t, simulation.Options{CLI: simulatedCLI, AlertEmail: release.Email}, func(s *simulation.Installation) {
 		s.Checks = simulation.FullChecks
 		for i := range release.Functions {
 			release.Functions[i].Modified = simulation.LastModified(time.Now())

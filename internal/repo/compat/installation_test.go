@@ -37,7 +37,7 @@ type upgrade struct {
 // open runs the current code on the table. After the quiet time, it repairs exportJob.
 func (release wholeTable) open(t *testing.T) (u upgrade) {
 	t.Helper()
-	simulation.Run(t, simulation.Options{CLI: simulatedCLI, Start: release.At}, func(s *simulation.Installation) {
+	simulation.Run(t, simulation.Options{CLI: simulatedCLI, Start: release.At, AlertEmail: release.Email}, func(s *simulation.Installation) {
 		s.Checks = simulation.FullChecks
 		for _, d := range release.Functions {
 			d.deploy(s, func(item string) { s.Edit(func() { u.exported = append(u.exported, item) }) })
@@ -108,6 +108,11 @@ func TestInstallationNeedsLedgersAndAlertRecords(t *testing.T) {
 			}
 			if u := release.without(`"ALERT#`).open(t); len(u.pages) == 0 {
 				t.Error("no page is repeated without the alert records")
+			}
+
+			hasUnmarked := slices.ContainsFunc(release.Functions, func(d deployed) bool { return d.Unmarked })
+			if hasUnmarked && len(release.without(`#unmarked"`).open(t).misreported) == 0 {
+				t.Error("the status is the same without the list of unmarked functions")
 			}
 		})
 	}

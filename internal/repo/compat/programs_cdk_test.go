@@ -16,10 +16,10 @@ const script = "#!/bin/sh\n"
 
 // project is the input of the release's templates for one job of `solotick new`.
 type project struct {
-	Name, Variable, Kind, FirstDay           string
-	Module, Version, ModuleVersion, Checkout string
-	First, Listed, Sends                     bool
-	Clients                                  []module.Version
+	Name, Variable, Kind, Stack                         string
+	Module, GoVersion, Version, ModuleVersion, Checkout string
+	First, Listed, Sends                                bool
+	Clients                                             []module.Version
 }
 
 func (p project) InCheckout(dir string) string { return filepath.Join(p.Checkout, dir) }
@@ -28,8 +28,8 @@ func (p project) InCheckout(dir string) string { return filepath.Join(p.Checkout
 func newProject(t *testing.T, name string) project {
 	t.Helper()
 	return project{
-		Name: name, Variable: strings.ToUpper(name[:1]) + name[1:], Module: name,
-		Version: "v0.0.0", ModuleVersion: "v0.0.0", Checkout: checkout(t), First: true, Listed: true,
+		Name: name, Variable: strings.ToUpper(name[:1]) + name[1:], Stack: name, Module: name,
+		GoVersion: "1.26.0", Version: "v0.0.0", ModuleVersion: "v0.0.0", Checkout: checkout(t), First: true, Listed: true,
 	}
 }
 
@@ -151,13 +151,12 @@ func TestReleasedDeploymentGuidesSynthesize(t *testing.T) {
 	}
 `
 	const synth, deploy = "if err == nil {\n\t\tapp.Synth(", "deployment, err := cdk.NewDeployment("
-	staging := release.block(t, guide, "<!-- edit: second environment -->")
-	files.edit(t, "infra/main.go", synth, staging+stacks+synth)
+	files.edit(t, "infra/main.go", synth, stacks+synth)
 	files.edit(t, "infra/main.go", deploy, release.block(t, guide, "<!-- edit: tag one job -->")+deploy)
 	files.edit(t, "infra/main.go", `"log"`, `"log"; "github.com/aws/aws-cdk-go/awscdk/v2/awsdynamodb"`)
 	files.edit(t, "infra/main.go", "../dist/", "dist/")
 	dir := files.write(t)
 
 	goCommand(t, dir, "build", "./...") // completes go.mod
-	synthesize(t, dir, "cdk.json", "shop", "letters-staging", "existing", "lock")
+	synthesize(t, dir, "cdk.json", "shop", "existing", "lock")
 }

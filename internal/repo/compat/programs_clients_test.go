@@ -3,14 +3,12 @@
 package compat
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"os"
 	"path"
 	"regexp"
@@ -115,6 +113,8 @@ func TestReleasedClientSamplesWork(t *testing.T) {
 		}
 	}
 
+	// These functions declare no variables, and get the whole file.
+	files[".env"] = "USERS=a,b\nUSER_POOL=a_1\nUSER_POOLS=a_1,b_1\nFIRST_DAY=2026-05-31\nFIRST_MONTH=2026-05\n"
 	dir := files.write(t)
 	link(t, toolVariable(t, "RUNTIME_LIBRARIES")+"/node_modules", dir+"/node_modules")
 	cli := build(t)
@@ -155,7 +155,6 @@ func (s clientSample) run(t *testing.T, cli, dir string) int {
 	for _, variable := range []string{
 		"PYTHONPATH=" + pythonLibraries(t), "DATABASE_URL=" + database, "TABLE=statements",
 		"MAIL_URL=" + api.URL + "/mail", "SUPPLIER_URL=" + api.URL, "AWS_ENDPOINT_URL_COGNITO_IDENTITY_PROVIDER=" + api.URL,
-		"USERS=a,b", "USER_POOL=a_1", "USER_POOLS=a_1,b_1", "FIRST_DAY=2026-05-31", "FIRST_MONTH=2026-05",
 		"SOLOTICK_PARTITIONED=" + strconv.FormatBool(s.settings == partitioned),
 	} {
 		args = append(args, "--env", variable)
@@ -166,7 +165,7 @@ func (s clientSample) run(t *testing.T, cli, dir string) int {
 	case s.dynamoDB != "":
 		return len(scan(t, db, s.dynamoDB))
 	case s.postgres != "":
-		return execute(t, database, "SELECT * FROM "+s.postgres)
+		return query[int](t, database, "SELECT count(*) FROM "+s.postgres)[0]
 	default:
 		return int(mails.Load())
 	}
@@ -202,28 +201,26 @@ func shopTables(t *testing.T) *dynamotest.DB {
 // shopDatabase creates a PostgreSQL schema with the samples' tables, and returns its URL.
 func shopDatabase(t *testing.T) string {
 	t.Helper()
-	host := strings.TrimPrefix(strings.Fields(toolVariable(t, "SOLOTICK_POSTGRES"))[0], "host=")
-	schema := "s" + strings.ToLower(rand.Text())
-	address := "postgresql://postgres@/postgres?" + url.Values{"host": {host}, "port": {"5432"}, "options": {"-csearch_path=" + schema}}.Encode()
-
-	execute(t, address, "CREATE SCHEMA "+schema+`;
+	return newSchema(t, `
 		CREATE TABLE customers AS SELECT id::bigint, 100 AS balance FROM generate_series(1, 2) id;
 		CREATE TABLE statements (customer_id bigint, tick timestamptz, balance bigint, UNIQUE (customer_id, tick));
 		CREATE TABLE staged_prices (tick timestamptz, part int, product text, cents bigint, PRIMARY KEY (tick, part, product));
 		CREATE TABLE prices (tick timestamptz, product text, cents bigint, PRIMARY KEY (tick, product))`)
-	return address
-}
-
-// execute runs SQL, and returns the number of rows. It uses Python, because this module has no SQL driver.
-func execute(t *testing.T, database, statement string) int {
-	t.Helper()
-	const program = "import sys, psycopg; print(psycopg.connect(sys.argv[1], autocommit=True).execute(sys.argv[2]).rowcount)"
-	return decode[int](t, output(t, ".", "env", "PYTHONPATH="+pythonLibraries(t), toolVariable(t, "PYTHON"), "-c", program, database, statement))
 }
 
 func pythonLibraries(t *testing.T) string {
 	t.Helper()
 	return toolVariable(t, "RUNTIME_LIBRARIES") + "/python"
+}
+
+func TestReleasedSAMAppWorks(t *testing.T) {
+	t.Parallel()
+	files := tree{".env": "UNDECLARED=1\n"}
+	files.save(t, upgradedRelease(t), "docs/first-function.md", "src/app.py", "template.yaml")
+	dir := files.write(t)
+	link(t, path.Dir(path.Dir(toolVariable(t, "PYTHON"))), dir+"/.venv")
+
+	invoke(t, build(t), dir, nil, "export")
 }
 
 // These tests run the handlers of mail-digest, orders-export and the manual on the clients' FakeRun.

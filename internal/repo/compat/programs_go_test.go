@@ -59,11 +59,17 @@ func buildAndTest(t *testing.T, dir string) {
 	goCommand(t, dir, "test", "-vet=off", "-timeout=0", "-short", "-ldflags=-s -w", "./...")
 }
 
+// localEnv returns variables that give a local command an empty cache of its own, but keep Go's.
+func localEnv(t *testing.T) []string {
+	t.Helper()
+	goCache := strings.TrimSpace(string(output(t, ".", "go", "env", "GOCACHE")))
+	return []string{"GOCACHE=" + goCache, "XDG_CACHE_HOME=" + t.TempDir()}
+}
+
 // invoke runs a job locally with the current CLI, which fails unless the job completes its tick.
 func invoke(t *testing.T, cli, dir string, env []string, args ...string) {
 	t.Helper()
-	goCache := strings.TrimSpace(string(output(t, dir, "go", "env", "GOCACHE")))
-	command := []string{"GOCACHE=" + goCache, "XDG_CACHE_HOME=" + t.TempDir(), cli, "invoke"}
+	command := append(localEnv(t), cli, "invoke")
 
 	if response := output(t, dir, "env", slices.Concat(env, command, args)...); len(response) == 0 {
 		t.Error("the job did not respond")
@@ -89,17 +95,15 @@ import (
 	const compiled = "<!-- compiled by internal/repo/readme -->"
 	files["manual/functions.go"] = imports + files.block(t, "docs/jobs.md", compiled) + files.block(t, "docs/election.md", compiled)
 	files["manual/long/main.go"] = files.block(t, "docs/long-jobs.md", compiled)
-	files["examples/go-job/credit/main_test.go"] = files.block(t, "docs/testing.md", "<!-- file: credit/main_test.go -->")
 	files.save(t, files, "README.md", "refill/main.go")
-	files.save(t, files, "docs/election.md", "localdb/main.go", "sweeper/main.go")
-	files.save(t, files, "docs/testing.md", "e2e/refill_test.go")
 	dir := files.write(t)
 
 	buildAndTest(t, dir)
-	goCommand(t, dir, "test", "-vet=off", "-tags=e2e", "-c", "./e2e")
+	goCommand(t, dir, "test", "-vet=off", "-tags=e2e", "-c", "./examples/e2e")
 	goCommand(t, dir+"/integration", "build", "-tags=nomsgpack", "./...")
 
 	cli := build(t)
 	invoke(t, cli, dir, nil, "./refill", "--schema", "examples/go-job/credit/tables.json", "--env", "SHOP_TABLE=shop")
 	invoke(t, cli, dir, nil, "./functions/order-sweeper", "--schema", "functions/orders/tables.json")
+	invoke(t, cli, dir+"/examples/go-job", nil, "refill") // the SAM app
 }
