@@ -100,6 +100,25 @@ func TestDrainStoresCounts(t *testing.T) {
 	}
 }
 
+func TestDrainStoresCountsWhileCallHangs(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		q := &memoryQueue{concurrency: 10, sent: make([]bool, 30)}
+		var got wire.Outbox
+		q.send = func(_ *singletontest.Process, row int) error {
+			if row == 15 {
+				time.Sleep(20 * time.Second)
+				got = wire.ReadSkips(w.Lock(outboxJob.Name)).Outbox
+			}
+			return nil
+		}
+		w.Finish(outboxJob, q.program, singletontest.At(outboxTick))
+
+		if got.Sent != 29 {
+			w.T.Errorf("got %+v, want 29 sent rows", got)
+		}
+	})
+}
+
 func TestItemsRemovesCountsOfEarlierOutbox(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		w.Finish(outboxJob, (&memoryQueue{concurrency: 1}).program, singletontest.At(outboxTick))
