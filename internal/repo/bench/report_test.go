@@ -32,7 +32,10 @@ const (
 	goalSQL        = "SQL pages"
 	goalPgxPages   = "pgx pages"
 	goalCleanup    = "cleanup"
-	goalDue        = "due"
+	goalOutbox     = "outbox"
+	goalOutboxTie  = "outbox tie"
+	goalOutboxIdle = "outbox idle"
+	goalOutboxRAM  = "outbox RAM"
 	goalFleet      = "fleet"
 	usage          = "usage"
 )
