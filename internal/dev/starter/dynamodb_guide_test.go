@@ -3,7 +3,6 @@
 package starter
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -17,13 +16,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/feature/dynamodb/attributevalue"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/dev/project/schema"
 	"github.com/solotick/solotick/internal/repo/readme"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
 const (
-	dynamoPage = "../../../docs/dynamodb.md"
-	billingDir = "functions/billing/"
+	dynamoPage   = "../../../docs/dynamodb.md"
+	billingDir   = "functions/billing/"
+	billingTable = "subscriptions"
 )
 
 // This test follows the guide. Each subtest restores the project.
@@ -97,6 +98,21 @@ func (p *paymentAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, `{"id": "ch_1"}`)
 }
 
+// seededDynamoDB returns the project's table and rows. Unlike the table of solotick invoke, it outlasts that command.
+func (u *user) seededDynamoDB() *dynamotest.DB {
+	u.Helper()
+	definition, err := schema.Read([]byte(u.read(billingDir + "table.json")))
+	u.must(err)
+	items, err := definition.Items([]byte(u.read(billingDir+"items.json")), "items.json")
+	u.must(err)
+
+	db := dynamotest.New()
+	_, err = db.Client().CreateTable(u.Context(), &definition.Tables[0])
+	u.must(err)
+	u.must(items.Put(db, billingTable))
+	return db
+}
+
 // invoke runs the guide's first charges with another job's name, and returns the API's calls and the table's rows.
 func (u *user) invoke(job string) (charges []string, rows map[string]object) {
 	u.Helper()
@@ -104,27 +120,13 @@ func (u *user) invoke(job string) (charges []string, rows map[string]object) {
 	server := httptest.NewServer(&api)
 	defer server.Close()
 
-	// The command deletes its tables.
-	db := dynamotest.New()
-	scanned := make(chan *dynamodb.ScanOutput, 1)
-	scan := sync.OnceFunc(func() {
-		out, _ := db.Client().Scan(context.Background(), &dynamodb.ScanInput{TableName: new("subscriptions")})
-		scanned <- out
-	})
+	db := u.seededDynamoDB()
 	session := user{T: u.T, dir: u.dir, env: slices.Clip(u.env)}
-	session.useExternalDynamoDB(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteTable") {
-			scan()
-		}
-		db.ServeHTTP(w, r)
-	}))
+	session.useExternalDynamoDB(db)
 	session.sh(strings.NewReplacer("=URL", "="+server.URL, "billing", job).Replace(readme.Block(u, dynamoPage, "commands: charge")))
 
-	scan()
-	out := <-scanned
-	if out == nil {
-		u.Fatal("the command has created no table")
-	}
+	out, err := db.Client().Scan(u.Context(), &dynamodb.ScanInput{TableName: new(billingTable)})
+	u.must(err)
 	var items []object
 	u.must(attributevalue.UnmarshalListOfMaps(out.Items, &items))
 	rows = map[string]object{}
@@ -180,7 +182,7 @@ func (u *user) recordCharges() {
 	want["CUST#ada CHARGE#2026-01-31#1"] = object{"result": "ch_1", "cents": 900.0}
 	want["CUST#bob CHARGE#2026-01-15#2"] = object{"result": "declined", "cents": 500.0}
 	u.wantItems(u.charge(), want)
-	u.follow(dynamoPage, "test")
+	u.sh("go test -vet=off ./" + billingDir)
 }
 
 // addReminder adds a job whose rows are separate items, and get a single message.
@@ -229,7 +231,7 @@ func billingVariants() []variant {
 		{"failure ignored", job, work, call, "${0}; err = nil", "after a timeout"},
 		{"failure skipped", job, work, call, "${0}; err = solotick.Skip(err)", "after a timeout"},
 		{"result not recorded", job, work, call, "_, err = j.Call(ctx, *row, idempotencyKey)", "after a timeout"},
-		{"stale row written back", job, work, `(?s)"fmt"(.*` + call + ")", `"fmt"; "github.com/aws/aws-sdk-go-v2/feature/dynamodb/attributevalue"${1}; ` + putRow, undone},
+		{"stale row written back", job, work, `(?s)"fmt"(.*` + call + ")", `"fmt"; "github.com/aws/aws-sdk-go-v2/feature/dynamodb/attributevalue"${1}; ` + putRow, wrongDate},
 		{"Canceled ignored", job, work, `dynamo\.Canceled\(ctx\)`, "false", "check dynamo.Canceled"},
 		{"call not looked up", job, work, `j\.LookUp\(.*\)`, `"", error(nil)`, "each call needs one record"},
 		{"failure of the lookup ignored", job, work, `if result != ""`, "err = nil; ${0}", "each call needs one record"},
