@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// listSize is large, because the rows in flight must finish before the next list.
-	listSize = 10_000
+	// listSize is large, because the rows in flight must finish before the next list. A row needs about 3 KB of memory.
+	listSize = 5000
 
 	// firstPage is all that an idle tick reads. The pages grow with the list, so that a backlog needs few requests.
 	firstPage = 100

@@ -99,7 +99,7 @@ func TestListOfEndlessBacklogIsBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := fmt.Sprint(len(list), rows, queries), "10000 10000 8"; got != want {
+	if got, want := fmt.Sprint(len(list), rows, queries), "5000 5000 7"; got != want {
 		t.Errorf("got the listed rows, read rows and queries %s, want %s", got, want)
 	}
 	if want := list[len(list)-1].Position; next != want {
