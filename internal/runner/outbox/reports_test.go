@@ -3,6 +3,7 @@
 package outbox_test
 
 import (
+	"context"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -11,8 +12,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/internal/repo/readme"
 	"github.com/solotick/solotick/internal/repo/simulation"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
 // These stories read the alerts, reports and prompts of an outbox, and follow their advice.
@@ -126,6 +129,24 @@ func (s *stage) wantGivenUp(sent int) {
 	}
 }
 
+// otherHandler replaces the outbox with another handler.
+type otherHandler struct {
+	store
+	work func(context.Context, *solotick.Run) error
+}
+
+func (h otherHandler) sendDue(ctx context.Context, run *solotick.Run, _ *singletontest.Process, _ settings, _ sendFunc) error {
+	return h.work(ctx, run)
+}
+
+func skipOneItem(ctx context.Context, run *solotick.Run) error {
+	return solotick.Items(ctx, run, solotick.Loop[string]{
+		ListPage: func(context.Context, string) ([]string, string, error) { return []string{"old"}, "", nil },
+		Key:      func(key string) string { return key },
+		Handle:   func(context.Context, string, string) error { return errInvalid },
+	})
+}
+
 func TestPostgresAndDynamoReports(t *testing.T) {
 	const frequent = simulation.FiveMinutes
 
@@ -187,6 +208,25 @@ func TestPostgresAndDynamoReports(t *testing.T) {
 
 			s.closeAsAdvised()
 			s.wantNoClose("01:55")
+		}},
+		"the items of an earlier loop are closed": {schedule: frequent, play: func(s *stage) {
+			outbox := s.store
+			s.store = otherHandler{outbox, skipOneItem}
+			s.traffic(3, 0)
+			s.store = outbox
+			s.tick()
+
+			s.closeAsAdvised()
+			s.wantHealthy()
+		}},
+		"the rows of a removed outbox are closed": {schedule: frequent, play: func(s *stage) {
+			s.answer(1, 1, errInvalid)
+			s.traffic(1, 2)
+			s.store = otherHandler{s.store, func(context.Context, *solotick.Run) error { return nil }}
+			s.tick()
+
+			s.closeAsAdvised()
+			s.wantHealthy()
 		}},
 		"counts of an outage": {schedule: frequent, play: func(s *stage) {
 			s.answer(6, all, errDown)
