@@ -15,7 +15,7 @@ import (
 var lastMessage = flag.Int("messages", 25_000, "number of the million due rows that OutboxMemory sends; 995000 takes many minutes")
 
 // TestOutboxMemory sends only the first of the due rows, and extends the growth of the live heap to the others. Both
-// measurements are in the middle of a list of 10,000 rows.
+// measurements are at the same place in their lists.
 func TestOutboxMemory(t *testing.T) {
 	const goalMB = 64
 	rows, first, last := scaled(1_000_000, 200), scaled(15_000, 20), scaled(*lastMessage, 40)
