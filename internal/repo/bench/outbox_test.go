@@ -26,11 +26,9 @@ type campaign struct {
 	workers, rows int
 }
 
-// campaigns have one row more than a multiple of their workers. An outbox sends a run's first row alone, which would
-// otherwise weigh more in these short runs than in a real one.
 func campaigns() []campaign {
 	return scaled(
-		[]campaign{{slowCall, 10, 401}, {slowCall, 100, 4001}, {10 * time.Millisecond, 100, 10_001}},
+		[]campaign{{slowCall, 10, 1000}, {slowCall, 100, 10_000}, {10 * time.Millisecond, 100, 10_000}},
 		[]campaign{{time.Millisecond, 10, 121}},
 	)
 }
