@@ -42,7 +42,7 @@ func TestDynamoDBProject(t *testing.T) {
 	u.wantItems(u.charge(), billedRows())
 	u.follow(dynamoPage, "test")
 
-	u.subtest("mistakes", func(u *user) { u.testVariants("billing", billingVariants()) })
+	u.subtest("mistakes", func(u *user) { u.testVariants("billing", billingVariants(), "-test.failfast") })
 	u.subtest("records", (*user).recordCharges)
 	u.subtest("second job", (*user).addReminder)
 }

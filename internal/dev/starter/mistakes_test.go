@@ -53,7 +53,7 @@ var testName = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 
 // testVariants runs the generated tests of each variant. One binary has all variants, because a link takes longer
 // than most of these tests.
-func (u *user) testVariants(module string, variants []variant) {
+func (u *user) testVariants(module string, variants []variant, flags ...string) {
 	u.Cleanup(func() { u.removeAll("variants") })
 
 	var imports, tests strings.Builder
@@ -71,7 +71,7 @@ func (u *user) testVariants(module string, variants []variant) {
 		u.subtest(v.name, func(u *user) {
 			u.Parallel()
 			u.dir = filepath.Join(u.dir, v.dir(i))
-			test := shell.Line(binary, "-test.v", "-test.failfast", fmt.Sprintf("-test.run=^Test%d_", i))
+			test := shell.Line(append([]string{binary, "-test.v", fmt.Sprintf("-test.run=^Test%d_", i)}, flags...)...)
 
 			if v.symptom != "" {
 				u.wantFailure(test, v.symptom)
