@@ -23,7 +23,7 @@ func (p *Playground) followChanges(ctx context.Context) {
 
 		if now := buildErrors(change.Problems, change.Setup); !slices.Equal(now, problems) { // do not repeat the same problems
 			problems = now
-			p.showBuildErrors(problems)
+			p.showBuildErrors(problems, change.Stopped)
 		}
 
 		for _, text := range change.Setup {
@@ -54,12 +54,16 @@ func buildErrors(problems, setup []string) []string {
 	return slices.DeleteFunc(slices.Clone(problems), func(text string) bool { return slices.Contains(setup, text) })
 }
 
-// showBuildErrors reports a failed rebuild in the web UI and the terminal.
-func (p *Playground) showBuildErrors(errors []string) {
+// showBuildErrors reports a failed rebuild in the web UI and the terminal. See [project.Change] for the stopped argument.
+func (p *Playground) showBuildErrors(errors, stopped []string) {
 	p.Board.SetBuildErrors(errors)
 	for _, text := range errors {
-		p.Board.AddLine("", "trouble", "build failed, still running the previous version: "+text)
-		p.print(Message{Event: "broken", Text: "build failed, still running the previous version: " + text})
+		effect := "build failed, still running the previous version: "
+		if slices.Contains(stopped, text) {
+			effect = "skipped: "
+		}
+		p.Board.AddLine("", "trouble", effect+text)
+		p.print(Message{Event: "broken", Text: effect + text})
 	}
 }
 

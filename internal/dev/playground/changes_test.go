@@ -68,7 +68,20 @@ func TestStartupBuildErrorsCanBeCleared(t *testing.T) {
 	if v := p.Board.Since(0); v.BuildErrors != o.Problems[0] || v.Notes != nil || !slices.Equal(v.Setup, o.Setup) {
 		t.Errorf("BuildErrors = %q, Notes = %q, Setup = %q, want the build error and the setup apart", v.BuildErrors, v.Notes, v.Setup)
 	}
-	if p.showBuildErrors(nil); p.Board.Since(0).BuildErrors != "" {
+	if p.showBuildErrors(nil, nil); p.Board.Since(0).BuildErrors != "" {
 		t.Errorf("build error was not cleared: %q", p.Board.Since(0).BuildErrors)
+	}
+}
+
+func TestStoppedJobIsNotReportedAsRunning(t *testing.T) {
+	o := stockOptions(t)
+	var output strings.Builder
+	o.Out = &output
+	p, _ := mustOpen(t, o)
+
+	problems := []string{"invoices does not compile", "digest: .env has variables"}
+	p.showBuildErrors(problems, problems[1:])
+	if want := "previous version: " + problems[0] + "\nskipped: " + problems[1]; !strings.Contains(output.String(), want) {
+		t.Errorf("output:\n%swant %q", output.String(), want)
 	}
 }

@@ -12,10 +12,10 @@ import (
 // shownWithheld limits the names in the note, because a service's file can have dozens of variables.
 const shownWithheld = 5
 
-// withheldNotes returns a note about the variables of Options.DotEnv that no job declares, unless the user has
+// withheldNotes returns a note about the variables of Options.DotEnv that jobs do not get, unless the user has
 // seen that note. It is the only sign of a switch that was added to the file later, so such names come first.
 func (l *loader) withheldNotes() []string {
-	withheld := l.withheldFromAll()
+	withheld := l.notableWithheld()
 	names := slices.Sorted(maps.Keys(withheld))
 	known := l.withheld
 	l.withheld = slices.Clone(names)
@@ -36,21 +36,23 @@ func (l *loader) withheldNotes() []string {
 		list += fmt.Sprintf(" and %d more", more)
 	}
 
-	reason := "no job declares"
-	if len(l.current) == 1 && (l.Only != "" || len(l.Packages) > 0) { // the project's other jobs are not loaded
-		reason = slices.Collect(maps.Values(l.current))[0].description.Job.Name + " does not declare"
+	job := "a job" // not "no job", because the project can have jobs that are not loaded
+	if len(l.current) == 1 {
+		job = slices.Collect(maps.Values(l.current))[0].description.Job.Name
 	}
-	return []string{fmt.Sprintf("Withholding %s of %s that %s: %s. To pass one, list it in %s.", count(len(names), "variable"), l.DotEnv, reason, list, localVariables)}
+	return []string{fmt.Sprintf("Withholding %s of %s that %s does not declare: %s. If only local runs need one, list it in %s.",
+		count(len(names), "variable"), l.DotEnv, job, list, localVariables)}
 }
 
-// withheldFromAll returns the variables that some job does not get, and that no job declares.
-func (l *loader) withheldFromAll() map[string]string {
+// notableWithheld returns the variables that some job does not get. It omits those that another job declares, unless
+// they are named like a switch, which the jobs may read through one config package.
+func (l *loader) notableWithheld() map[string]string {
 	withheld := map[string]string{}
 	for _, p := range l.current {
 		maps.Copy(withheld, p.function.Withheld)
 	}
 	for _, p := range l.current {
-		maps.DeleteFunc(withheld, func(name, _ string) bool { return l.input.isDeclared(p, name) })
+		maps.DeleteFunc(withheld, func(name, _ string) bool { return l.input.isDeclared(p, name) && !switchName.MatchString(name) })
 	}
 	return withheld
 }
