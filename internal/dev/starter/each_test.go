@@ -50,11 +50,11 @@ func eachMistakes() []eachMistake {
 	}
 }
 
-// plantMistakesInEach follows the guide for the kind each. Like plantMistakes, it links the variants into one binary.
+// plantMistakesInEach follows the guide for the kind each. To save time, it runs only one test for each mistake.
 func (u *user) plantMistakesInEach() {
 	u.sh(readme.Block(u, postgresPage, "commands: each"))
 	u.Cleanup(func() {
-		u.removeAll("variants", "functions/digest", "jobs/digest.go", "jobs/digest_test.go", schemaDir+"/sample_each.sql", seedDir+"/sample_each.sql")
+		u.removeAll("functions/digest", "jobs/digest.go", "jobs/digest_test.go", schemaDir+"/sample_each.sql", seedDir+"/sample_each.sql")
 	})
 
 	u.sh("go test -vet=off ./functions/digest")
@@ -62,24 +62,17 @@ func (u *user) plantMistakesInEach() {
 		u.Error("want a logged message for both users")
 	}
 
-	var dirs []string
-	var imports, tests strings.Builder
-	for i, m := range eachMistakes() {
-		dirs = append(dirs, u.copyJob(i, variant{job: "digest", file: "work.go", pattern: m.pattern, replacement: m.replacement}))
-		fmt.Fprintf(&imports, "import v%d %q\n", i, "shop/"+dirs[i])
-		function, _, _ := strings.Cut(m.test, "/")
-		fmt.Fprintf(&tests, "func Test%[1]d(t *testing.T) { v%[1]d.%[2]s(t) }\n", i, function)
+	var edited []variant
+	for _, m := range eachMistakes() {
+		edited = append(edited, variant{job: "digest", file: "work.go", pattern: m.pattern, replacement: m.replacement})
 	}
-	u.save("variants/all_test.go", "package variants\nimport \"testing\"\n"+imports.String()+tests.String())
-	binary := filepath.Join(u.TempDir(), "each.test")
-	u.sh(shell.Line("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", binary, "./variants"))
+	binary := u.linkVariants("shop", edited)
 
 	for i, m := range eachMistakes() {
 		u.subtest(m.name, func(u *user) {
 			u.Parallel()
-			u.dir = filepath.Join(u.dir, dirs[i])
-			_, cases, _ := strings.Cut(m.test, "/")
-			u.wantFailure(shell.Line(binary, "-test.failfast", fmt.Sprintf("-test.run=^Test%d$/%s", i, cases)), m.symptom)
+			u.dir = filepath.Join(u.dir, edited[i].dir(i))
+			u.wantFailure(shell.Line(binary, "-test.failfast", fmt.Sprintf("-test.run=^Test%d_%s", i, m.test)), m.symptom)
 		})
 	}
 }

@@ -51,9 +51,9 @@ func (u *user) plantMistakes() {
 
 var testName = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 
-// testVariants runs the generated tests of each variant. One binary has all variants, because a link takes longer
-// than most of these tests.
-func (u *user) testVariants(module string, variants []variant, flags ...string) {
+// linkVariants returns one test binary for all variants, because a link takes longer than most of these tests.
+// The TestName of variants[2] is called Test2_TestName there.
+func (u *user) linkVariants(module string, variants []variant) (binary string) {
 	u.Cleanup(func() { u.removeAll("variants") })
 
 	var imports, tests strings.Builder
@@ -64,9 +64,14 @@ func (u *user) testVariants(module string, variants []variant, flags ...string) 
 		}
 	}
 	u.save("variants/all_test.go", "package variants\nimport \"testing\"\n"+imports.String()+tests.String())
-	binary := filepath.Join(u.TempDir(), "variants.test")
+	binary = filepath.Join(u.TempDir(), "variants.test")
 	u.sh(shell.Line("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", binary, "./variants"))
+	return binary
+}
 
+// testVariants runs the generated tests of each variant.
+func (u *user) testVariants(module string, variants []variant, flags ...string) {
+	binary := u.linkVariants(module, variants)
 	for i, v := range variants {
 		u.subtest(v.name, func(u *user) {
 			u.Parallel()
