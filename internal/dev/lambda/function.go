@@ -18,6 +18,7 @@ import (
 	"github.com/solotick/solotick/internal/base/bootstrap"
 	"github.com/solotick/solotick/internal/base/clock"
 	"github.com/solotick/solotick/internal/base/firstrun"
+	"github.com/solotick/solotick/internal/base/lambdalimit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -182,19 +183,10 @@ var keyPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]+$`)
 // logStreamVariable holds the log stream name, which is unique to an environment.
 const logStreamVariable = "AWS_LAMBDA_LOG_STREAM_NAME"
 
-// reserved lists the variables that Lambda sets. It omits the credentials, because a function
-// may need different ones for its endpoint.
-var reserved = []string{
-	"_HANDLER", "_X_AMZN_TRACE_ID", "AWS_DEFAULT_REGION", "AWS_REGION", "AWS_EXECUTION_ENV",
-	"AWS_LAMBDA_FUNCTION_NAME", "AWS_LAMBDA_FUNCTION_MEMORY_SIZE", "AWS_LAMBDA_FUNCTION_VERSION",
-	"AWS_LAMBDA_INITIALIZATION_TYPE", "AWS_LAMBDA_LOG_GROUP_NAME", "AWS_LAMBDA_LOG_STREAM_NAME", "AWS_LAMBDA_MAX_CONCURRENCY",
-	"AWS_LAMBDA_RUNTIME_API", "LAMBDA_TASK_ROOT", "LAMBDA_RUNTIME_DIR",
-}
-
 func validateEnv(env map[string]string) error {
 	for key, value := range env {
 		switch {
-		case slices.Contains(reserved, key):
+		case lambdalimit.IsReserved(key): // but not the credentials, because a function may need different ones for its endpoint
 			return fmt.Errorf("environment variable %s: the name is reserved by Lambda", key)
 		case !keyPattern.MatchString(key):
 			return fmt.Errorf("environment variable %q: the name must start with a letter and have at least two letters, digits or underscores", key)

@@ -30,3 +30,12 @@ func TestValidateRejectsInvalidVariableWithoutQuotingIt(t *testing.T) {
 		}
 	}
 }
+
+func TestValidateRejectsVariableThatLambdaSets(t *testing.T) {
+	for name, valid := range map[string]bool{"AWS_REGION": false, "AWS_ACCESS_KEY_ID": false, "LAMBDA_TASK_ROOT": false, "AWS_BUCKET": true} {
+		err := job.Spec{Name: "report", Variables: "SMTP_HOST, " + name}.Validate()
+		if (err == nil) != valid || err != nil && !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: got %v, want valid = %t", name, err, valid)
+		}
+	}
+}
