@@ -171,6 +171,14 @@ func TestJobThatWouldRepeatWorkPagesAfterLosingSolotick(t *testing.T) {
 			wantRuns(p.Installation)
 		}},
 		{name: "uninstall of a long job", function: catchesUp, run: uninstalls},
+		{name: "uninstall of an alias", function: simulation.Function{Spec: longJobSpec, Items: 2, Alias: "live"}, run: func(p *pager) {
+			p.expect(75)
+			p.uninstall(p.f.Name)
+			p.uninstall(p.f.Target())
+			p.expect(85, "trigger bypassed")
+			p.closeIncident()
+			p.expect(200, "resolve closed")
+		}},
 		{name: "uninstall of a job that calls Start", function: simulation.Function{Runtime: simulation.GoStart, Scheduler: true}, run: uninstalls},
 	})
 }
