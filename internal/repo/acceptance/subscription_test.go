@@ -1,6 +1,7 @@
 package acceptance
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -105,6 +106,24 @@ func TestCommandsWarnIfAlertsReachNobody(t *testing.T) {
 				m.Errorf("%s: without the permission, got:\n%s\nwant:\n%s", command, out, healthy)
 			}
 			m.Account.Deny = ""
+		}
+	})
+}
+
+func TestCommandsDoNotWarnIfPagerGetsAlerts(t *testing.T) {
+	withMailbox(t, func(m mailbox) {
+		m.Must(m.Check())
+		m.setState(access.AlertEmail, "")
+
+		const alerts, runs = `{"source":["solotick.alerts"],"detail":{"action":["trigger","resolve"]}}`, `{"source":["solotick"]}`
+		for _, rule := range []struct {
+			pattern, state string
+			warns          bool
+		}{{alerts, "ENABLED", false}, {alerts, "DISABLED", true}, {runs, "ENABLED", true}} {
+			m.Account.BusRules = map[string]accounttest.Object{"pager": {"EventPattern": rule.pattern, "State": rule.state}}
+			if out := m.Shell("status"); strings.Contains(out.String(), "alerts reach nobody") != rule.warns {
+				m.Errorf("%+v: got:\n%s", rule, out)
+			}
 		}
 	})
 }

@@ -37,6 +37,7 @@ type Message struct {
 // resources and metrics in [Account.Edit].
 type Account struct {
 	Functions, Rules, Schedules map[string]Object // keyed by name; a function alias has the key "function:alias"
+	BusRules                    map[string]Object // the rules of any bus but the default one
 
 	Layer      string         // the value of the layer's SSM parameter; empty if it does not exist
 	Deny       string         // an API operation that fails with an access error
