@@ -82,6 +82,30 @@ func TestNewUnitContinuesAfterOldUnit(t *testing.T) {
 	}
 }
 
+// The hours were done until 02:00 UTC, and the days in another zone completed none of their periods.
+func TestReturnToHoursContinuesAfterLastHour(t *testing.T) {
+	for _, zone := range []string{"UTC", newYork, tokyo} {
+		withZoneJob(t, func(j *zoneJob) {
+			r := reportIn("UTC")
+			r.changeUnit(period.Hour)
+			j.nights(3, 3, r.each)
+
+			r.TimeZone = zone
+			r.changeUnit(period.Day)
+			j.deliverOrFollow(night(3)+1, r, r.each)
+
+			r.keys = nil
+			r.TimeZone = "UTC"
+			r.changeUnit(period.Hour)
+			j.deliverOrFollow(night(3)+2, r, r.each)
+
+			if want := []string{"2030-03-03T02", "2030-03-03T03"}; !slices.Equal(r.keys, want) {
+				j.T.Errorf("after days in %s: got %v, want %v", zone, r.keys, want)
+			}
+		})
+	}
+}
+
 // A missed tick of the days would lose its day, because the next tick of the months covers that time.
 func TestSecondUnitFailsBeforeItRepeatsDay(t *testing.T) {
 	withZoneJob(t, func(j *zoneJob) {
