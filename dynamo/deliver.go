@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/base/awserr"
 	"github.com/solotick/solotick/internal/base/instant"
 	"github.com/solotick/solotick/internal/base/runhook"
 	"github.com/solotick/solotick/internal/runner/outbox"
@@ -79,7 +80,8 @@ func (s *sender[T]) deliver(ctx context.Context, listed entry) runhook.Outcome {
 
 // failed returns the outcome of an error that is not from send.
 func failed(err error) runhook.Outcome {
-	if errors.Is(err, errMisfit) || errors.Is(err, errOtherClaim) || errors.Is(err, errContended) {
+	invalidItem := awserr.HasCode(err, "ValidationException") // such as its size, or an empty key of another index
+	if invalidItem || errors.Is(err, errMisfit) || errors.Is(err, errOtherClaim) || errors.Is(err, errContended) {
 		return runhook.Outcome{Failure: err}
 	}
 	return runhook.Outcome{Err: err}
@@ -109,21 +111,21 @@ func (s *sender[T]) finish(ctx context.Context, u update) runhook.Outcome {
 		return failed(err)
 	}
 
-	notMarked := runhook.Outcome{Sent: true, Harm: errNotMarked, HarmedDue: u.due.time}
+	notMarked := runhook.Outcome{Sent: 1, Harm: errNotMarked, HarmedDue: u.due.time}
 	next := s.parseDue(textOf(result.row[s.dueKey]))
 	switch {
 	case len(result.row) == 0:
 		return notMarked
 	case !s.isPending(result.row):
-		return runhook.Outcome{Sent: true}
+		return runhook.Outcome{Sent: 1}
 	case result.omitsMark && next.text == u.due.text: // canceled and then resumed, so the next tick uses the same key
-		return runhook.Outcome{Sent: true}
+		return runhook.Outcome{Sent: 1}
 	case result.omitsMark:
 		return runhook.Outcome{Harm: outbox.ErrRescheduled, HarmedDue: u.due.time}
 	case !s.isPending(u.marked) || next.text != textOf(u.marked[s.dueKey]):
 		return notMarked
 	default:
-		return runhook.Outcome{Sent: true, Behind: !next.time.After(s.tick)}
+		return runhook.Outcome{Sent: 1, Behind: !next.time.After(s.tick)}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/runner/wire"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
@@ -91,6 +92,32 @@ func TestPostgresLaterRowOfIDWaitsForFailedRow(t *testing.T) {
 		if want := []string{"shop/2/2000-01-01T00:00:00Z", "shop/1/1999-01-01T00:00:00Z", "shop/1/2000-01-01T00:00:00Z"}; !slices.Equal(m.keys, want) {
 			t.Errorf("got the keys %v, want %v", m.keys, want)
 		}
+	})
+}
+
+func TestPostgresOutboxCountsEachRowOfID(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *singletontest.World) {
+		p := newSchema(t, mailRows("VALUES (1, '1998-01-01Z'), (1, '1999-01-01Z'), (1, DEFAULT), (2, DEFAULT)"))
+		m, calls := new(mailer), 0
+		m.during = func(context.Context, *pgxpool.Pool, message) error {
+			calls++
+			return map[int]error{2: solotick.RetryAfter(time.Second)}[calls]
+		}
+		wantError(t, p.deliver(w, 0, m.work).Err, "")
+
+		if got := wire.ReadSkips(w.Lock(spec.Name)).Outbox.Sent; got != 4 {
+			t.Errorf("counted %d sent rows, want 4", got)
+		}
+	})
+}
+
+func TestPostgresOutboxReportsEarlierRowOfIDThatIsBehind(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *singletontest.World) {
+		p := newSchema(t, mailRows("VALUES (1, '1999-01-01Z'), (1, DEFAULT)"))
+		m := &mailer{mark: "UPDATE mail SET due = due + interval '2 days' WHERE id = @id AND due = @due"}
+
+		wantError(t, p.deliver(w, 0, m.work).Err, "")
+		wantSkip(t, w, errors.New("already due again"))
 	})
 }
 

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
@@ -32,6 +33,11 @@ type messageStatements struct {
 type markStatement struct {
 	statement
 	trials *atomic.Int64
+}
+
+// isDigest reports whether the statement has the form WITH m AS (...) SELECT, which counts no rows.
+func (m markStatement) isDigest() bool {
+	return strings.HasSuffix(strings.ToUpper(strings.TrimRight(m.sql, "; \t\r\n")), "SELECT")
 }
 
 func (o Outbox[T]) statements(ctx context.Context) messageStatements {

@@ -62,7 +62,7 @@ func (q *memoryQueue) deliver(p *singletontest.Process, row int) runhook.Outcome
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.sent[row] = true
-	return runhook.Outcome{Sent: true}
+	return runhook.Outcome{Sent: 1}
 }
 
 func failRows(first, last int) func(*singletontest.Process, int) error {

@@ -228,6 +228,15 @@ func TestPostgresAndDynamoReports(t *testing.T) {
 			s.closeAsAdvised()
 			s.wantHealthy()
 		}},
+		"the items of a final outbox's main handler need their retry": {schedule: frequent, main: skipOneItem, play: func(s *stage) {
+			s.traffic(1, 2)
+			s.wantSent(2)
+
+			why := s.Shell("why remind").String()
+			if !strings.Contains(why, "--skipped") || strings.Contains(why, "A retry would change nothing") {
+				s.Errorf("why does not advise the retry:\n%s", why)
+			}
+		}},
 		"counts of an outage": {schedule: frequent, play: func(s *stage) {
 			s.answer(6, all, errDown)
 			s.traffic(1, 30)
