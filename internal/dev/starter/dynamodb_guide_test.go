@@ -40,7 +40,9 @@ func TestDynamoDBProject(t *testing.T) {
 	}
 	u.adaptJob(billingDir)
 	u.wantItems(u.charge(), billedRows())
+	u.save(billingDir+"call_test.go", readme.Block(u, dynamoPage, "file: "+billingDir+"call_test.go"))
 	u.follow(dynamoPage, "test")
+	u.removeAll(billingDir + "call_test.go")
 
 	u.subtest("mistakes", func(u *user) { u.testVariants("billing", billingVariants(), "-test.failfast") })
 	u.subtest("records", (*user).recordCharges)
