@@ -53,6 +53,7 @@ func generateWithPostgres(t *testing.T, release tree) tree {
 	files.edit(t, "infra/main.go", `Account: "", Region: ""`, `Account: "000000000000", Region: "us-east-1"`)
 	const endOfStages = "}\n\n// readers"
 	files.edit(t, "infra/main.go", endOfStages, release.block(t, "docs/deploy.md", "<!-- edit: second environment -->")+endOfStages)
+	files.edit(t, "infra/main.go", `VpcID:  "vpc-22222222", SecurityGroupID: "sg-22222222",`, "") // its lookup needs an account
 	return files
 }
 
