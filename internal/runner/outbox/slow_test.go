@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/internal/repo/simulation"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
-
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 )
 
 // itemsStore replaces the outbox with a loop that fails at its first error, and so pages as early as a job can.
