@@ -133,5 +133,6 @@ func (u *user) addTotals() {
 	u.mustReplace(dir+"main.go", `\(Work\)`, "(AddDays)")
 
 	// An editor would correct the imports. Only the mistake uses package time.
+	u.mustReplace(dir+"work.go", `\t"errors"\n`, "")
 	u.mustReplace(dir+"work.go", `"time"\n(?s)(.*?\n\)\n)`, `"time"; "github.com/solotick/solotick/lockkit/singleton/period"`+"\n${1}var _ time.Time\n")
 }
